@@ -37,8 +37,6 @@ struct admin {
 	uint32_t undelete_seconds;         /* for which removed accounts are kept; 0 offline */
 	bool has_directory;                /* an LDAP directory is configured; false offline */
 	bool has_provider;                 /* likewise an OpenID provider */
-	bool strict_requests, fresh_proof; /* see the settings */
-	bool restore_checks_owner;         /* restore.check_owner; false offline */
 	const json_t *stored;              /* the cluster's settings; NULL offline */
 	bool hides_shares;                 /* imap.acl is off; false offline */
 	bool bounds_dead;                  /* store.dead_percent is set; false offline, where no segment is open */

@@ -17,10 +17,9 @@ static int proof_check(const struct admin *admin, const struct admin_verb *verb,
 	const struct principal *principal = admin->principal;
 	const bool is_token = !strchr(principal->name, '@');
 
-	if (!admin->fresh_proof || is_token || principal->has_proof || !access_is_lasting(verb, request))
+	if (is_token || principal->has_proof || !access_is_lasting(verb, request))
 		return 0;
-	return admin_say(error, -EACCES, "%s must give its current password for this change (auth.fresh_proof)",
-			 principal->name);
+	return admin_say(error, -EACCES, "%s must give its current password for this change", principal->name);
 }
 
 static int password_check(const struct admin_verb *verb, json_t *request, struct keel_buffer *error)
@@ -67,7 +66,7 @@ int guard_request(const struct admin *admin, const struct admin_verb *verb, json
 {
 	const int ret = proof_check(admin, verb, request, error);
 
-	if (ret || !admin->strict_requests)
+	if (ret)
 		return ret;
 	return strict_check(admin, verb, request, error);
 }

@@ -5,7 +5,7 @@
 
 #include "porcupined/admin/admin.h"
 
-/* Applies auth.fresh_proof and dashboard.strict_requests. No I/O. */
+/* Requires the current password for lasting access, and refuses weak passwords and odd names. No I/O. */
 int guard_request(const struct admin *admin, const struct admin_verb *verb, json_t *request, struct keel_buffer *error);
 /* domain_end.c: removes what a former owner of the principal's domains has left from a result. Blocks. */
 int guard_result(const struct admin *admin, json_t *result, struct keel_buffer *error);

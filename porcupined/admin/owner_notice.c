@@ -48,7 +48,7 @@ void owner_notice_send(const struct admin *admin, const struct rules *rules, con
 					     .text = &text,
 					     .client = admin->principal->client };
 
-	if (!rules->settings.fresh_proof || strcmp(verb->name, "user.app_password.add") != 0)
+	if (strcmp(verb->name, "user.app_password.add") != 0)
 		return;
 	if (!access_subject(verb, request, address))
 		return;

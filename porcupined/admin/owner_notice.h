@@ -17,7 +17,7 @@ struct owner_notice {
 /* These block. A failure becomes a warning in the result, which may be NULL. */
 void owner_notice_store(const struct admin *admin, const struct rules *rules, const struct owner_notice *change,
 			json_t *result);
-/* For a principal's command that has succeeded: with auth.fresh_proof, reports a new application password. */
+/* For a principal's command that has succeeded: reports a new application password. */
 void owner_notice_send(const struct admin *admin, const struct rules *rules, const struct admin_verb *verb,
 		       json_t *request, json_t *result);
 

@@ -96,7 +96,7 @@ static void owner_notify(const struct admin *admin, const struct rules *rules, c
 void routing_report(const struct admin *admin, const struct rules *rules, const struct routing_watch *watch,
 		    const char *client, json_t *result)
 {
-	const bool notifies = rules->settings.forward_owner_notice || (client && rules->settings.fresh_proof);
+	const bool notifies = rules->settings.forward_owner_notice || client;
 
 	for (const struct routing_change *change = watch->changes; change; change = change->next) {
 		history_add(admin, change, client);

@@ -7,7 +7,7 @@
 #include "porcupined/cluster/member/membership/settings.h"
 #include "porcupined/jobs/milter_probe.h"
 #include "porcupined/keys/identity.h"
-#include "porcupined/node/defaults.h"
+#include "porcupined/node/configuration.h"
 #include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/secret.h"
@@ -55,8 +55,9 @@ static void settings_warn(const struct node_settings *file)
 {
 	KEEL_CLEANUP(node_configuration_free) struct node_configuration *configuration = NULL;
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
-	json_auto_t *stored = NULL, *warning = NULL, *hazards = NULL;
-	json_t *hazard;
+	json_auto_t *stored = NULL, *hazards = NULL;
+	json_t *hazard, *value;
+	const char *name;
 	size_t i;
 
 	if (member_settings_load(file->store_path, &stored, &ignored)) {
@@ -66,9 +67,10 @@ static void settings_warn(const struct node_settings *file)
 	configuration = node_configuration_new(file, stored, NULL);
 	if (!configuration)
 		return;
-	warning = node_defaults_warning(&configuration->settings);
-	if (warning)
-		fprintf(stderr, "porcupined: warning: %s; " NODE_DEFAULTS_REMEDY "\n", json_string_value(warning));
+	json_object_foreach(configuration->retired_stored, name, value)
+		fprintf(stderr,
+			"porcupined: warning: The stored setting %s is retired, and its value does not apply. %s\n",
+			name, keel_retired_find(&node_settings_table, name)->sentence);
 	hazards = hazards_find(configuration->active);
 	json_array_foreach(hazards, i, hazard)
 		fprintf(stderr, "porcupined: warning: %s\n", json_string_value(json_object_get(hazard, "text")));

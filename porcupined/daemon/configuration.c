@@ -9,7 +9,6 @@
 #include "porcupined/jobs/milter_watch.h"
 #include "porcupined/jobs/undelete_space.h"
 #include "porcupined/keys/acme/acme.h"
-#include "porcupined/node/defaults.h"
 #include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -52,14 +51,16 @@ static void changes_log(const struct node_configuration *old, const struct node_
 			 NULL);
 }
 
-static void defaults_log(const struct node_configuration *old, const struct node_configuration *new)
+/* The service logs those of the file. */
+static void retired_log(const struct node_configuration *old, const struct node_configuration *new)
 {
-	json_auto_t *before = old ? node_defaults_warning(&old->settings) : NULL;
-	json_auto_t *warning = node_defaults_warning(&new->settings);
+	const char *name;
+	json_t *value;
 
-	if (warning && !json_equal(before, warning))
-		keel_log(KEEL_LOG_WARNING, "recommended protections are off", "why", json_string_value(warning),
-			 "remedy", NODE_DEFAULTS_REMEDY, NULL);
+	json_object_foreach(new->retired_stored, name, value)
+		if (!old || !json_object_get(old->retired_stored, name))
+			keel_log(KEEL_LOG_WARNING, "stored setting is retired, and ignored", "name", name, "why",
+				 keel_retired_find(&node_settings_table, name)->sentence, NULL);
 }
 
 static void hazards_log(const struct node_configuration *old, const struct node_configuration *new)
@@ -101,7 +102,7 @@ static void configuration_publish(struct node *node)
 static void configuration_switch(struct node *node, struct node_configuration *next)
 {
 	changes_log(node->configuration, next);
-	defaults_log(node->configuration, next);
+	retired_log(node->configuration, next);
 	hazards_log(node->configuration, next);
 	node_configuration_free(&node->configuration);
 	node->configuration = next;

@@ -113,24 +113,10 @@ int services_rules_set(struct node *node, const struct node_settings *s, struct 
 	return 0;
 }
 
-/* Only a reload reads the certificates again, unless a stored level of defaults changes which of them are served. */
-static struct tls *identity_renew(struct node *node, const struct node_settings *s)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
-	struct tls *tls;
-
-	if (s->tls_rsa_self_signed == node->rules->settings.tls_rsa_self_signed)
-		return tls_get(node->rules->tls);
-	if (!identity_load(s, &tls, &error))
-		return tls;
-	keel_log(KEEL_LOG_WARNING, "tls_rsa.self_signed takes effect at the next reload", "why",
-		 keel_buffer_text(&error), NULL);
-	return tls_get(node->rules->tls);
-}
-
+/* Only a reload reads the certificates again. */
 int services_rules_renew(struct node *node, const struct node_settings *s)
 {
-	struct tls *tls = identity_renew(node, s);
+	struct tls *tls = tls_get(node->rules->tls);
 	struct rules *rules = NULL;
 	int ret = rules_new(s, node->message_size, tls, &rules);
 

@@ -16,7 +16,6 @@
 #include "porcupined/net/listener.h"
 #include "porcupined/net/web_ports.h"
 #include "porcupined/node/command/refusal.h"
-#include "porcupined/node/defaults.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/endpoint.h"
@@ -127,11 +126,7 @@ json_t *discovery_site_describe(const struct node *node)
 	const char *shared = node->settings->autoconfig_host, *host = *shared ? shared : node->rules->hostname;
 	json_t *answer = json_pack("{s:s}", "hostname", node->rules->hostname);
 	const unsigned port = url_set(answer, "console", node->settings->dashboard_listen, host);
-	json_auto_t *warning = node_defaults_warning(node->settings);
 
-	if (warning)
-		json_object_set_new(answer, "defaults_warning",
-				    json_sprintf("%s; " NODE_DEFAULTS_REMEDY, json_string_value(warning)));
 	if (port)
 		json_object_set_new(answer, "console_loopback_port", json_integer(port));
 	url_set(answer, "portal", node->settings->portal_listen, host);

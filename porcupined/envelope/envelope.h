@@ -47,9 +47,9 @@ enum envelope_listing {
 /* Each verdict also has the consequences of those before it. */
 enum envelope_verdict {
 	ENVELOPE_WANTED,
-	ENVELOPE_SUSPECT, /* Junk is the default mailbox, and no vacation reply is sent */
-	ENVELOPE_SPAM,    /* no report is sent, and forward.spam applies */
-	ENVELOPE_FORGED,  /* verify.overrides_rules applies */
+	ENVELOPE_SUSPECT, /* Junk is the default mailbox, no vacation reply is sent, and forward.spam applies */
+	ENVELOPE_SPAM,    /* no report is sent */
+	ENVELOPE_FORGED,  /* only a script that uses spamtest files it outside Junk */
 };
 
 /* What becomes of the copy for an ENVELOPE_FORWARD. */
@@ -157,10 +157,8 @@ struct envelope_message {
 	bool is_scored;           /* spam_percent comes from the junk model */
 	bool looks_wanted;        /* clearly so, to that model */
 	bool held;                /* all copies wait in the queue */
-	bool forwards_spam;       /* aliases and redirects send spam to other domains */
-	bool has_same_verdict;    /* without that, they do not send suspect mail either */
-	bool reports_failures;    /* forward.report_failures */
-	const char *notice_host;  /* the host name, if such mail is announced; else NULL */
+	bool forwards_spam;       /* aliases and redirects send suspect mail to other domains */
+	const char *notice_host;  /* the host name, for notices about mail that is not forwarded */
 	bool is_doubted;          /* by junk.suspect_unproven */
 	bool routed;              /* local recipients get theirs through the queue, which runs their scripts */
 	bool lacks_grace;         /* the look-ups have not let mail with the null sender exceed a quota */

@@ -167,10 +167,9 @@ static bool notice_is_wanted(const struct envelope_target *target, const struct 
 }
 
 /* A sender that fails SPF has NOTIFY=NEVER, but its message may be genuine. */
-static bool notice_is_for_postmaster(const struct envelope_message *message, const struct envelope_target *target,
-				     const struct envelope_queued *queued)
+static bool notice_is_for_postmaster(const struct envelope_target *target, const struct envelope_queued *queued)
 {
-	if (!message->reports_failures || notice_is_success(target->notice))
+	if (notice_is_success(target->notice))
 		return false;
 	if (!*queued->sender || queued->flags & (QUEUE_SPAM | QUEUE_BULK))
 		return false;
@@ -207,7 +206,7 @@ static void target_queue(struct envelope *e, const struct envelope_message *mess
 		return;
 	}
 	if (target->kind == ENVELOPE_NOTICE && !notice_is_wanted(target, &queued) &&
-	    !notice_is_for_postmaster(message, target, &queued))
+	    !notice_is_for_postmaster(target, &queued))
 		return;
 	if (target->forwarding == ENVELOPE_FORWARDING_KEPT)
 		return;

@@ -8,9 +8,7 @@
 
 bool envelope_may_forward(const struct envelope_message *message, const struct envelope_target *target)
 {
-	const enum envelope_verdict least_withheld = message->has_same_verdict ? ENVELOPE_SUSPECT : ENVELOPE_SPAM;
-
-	return message->forwards_spam || envelope_verdict(message, target) < least_withheld;
+	return message->forwards_spam || envelope_verdict(message, target) < ENVELOPE_SUSPECT;
 }
 
 /* Whether the recipient is the account's own address, possibly with a detail. */
@@ -54,7 +52,7 @@ static void owner_notify(struct envelope *e, const struct envelope_message *mess
 					 .message_id = message->entry.message_id };
 	const bool is_stored = owner->outcome == ENVELOPE_UNFILTERED || owner->outcome == ENVELOPE_DELIVERED;
 
-	if (!message->notice_host || !is_stored || target->repeated)
+	if (!is_stored || target->repeated)
 		return;
 	if (forward_notice_build(&notice))
 		e->deliveries.failed = -ENOMEM;
@@ -66,21 +64,16 @@ void envelope_forwards_decide(struct envelope *e, const struct envelope_message 
 			      size_t n)
 {
 	const struct envelope_target *owner;
-	bool is_kept;
 
 	if (!targets_have(rows, n, ENVELOPE_FORWARD))
 		return;
 	owner = owner_find(e, rows, n);
-	for (size_t i = 0; i < n; i++)
-		rows[i].has_owner = owner && message->reports_failures;
-	if (!message->has_same_verdict)
-		owner = NULL;
-	/* A colleague's copy does not serve an outside member of a group. */
-	is_kept = message->has_same_verdict ? owner != NULL : targets_have(rows, n, ENVELOPE_ACCOUNT);
 	for (struct envelope_target *row = rows; row < rows + n; row++) {
+		row->has_owner = owner != NULL;
 		if (row->kind != ENVELOPE_FORWARD || envelope_may_forward(message, owner ? owner : row))
 			continue;
-		row->forwarding = is_kept ? ENVELOPE_FORWARDING_KEPT : ENVELOPE_FORWARDING_HELD;
+		/* A colleague's copy does not serve an outside member of a group. */
+		row->forwarding = owner ? ENVELOPE_FORWARDING_KEPT : ENVELOPE_FORWARDING_HELD;
 		if (owner)
 			owner_notify(e, message, owner, row);
 	}

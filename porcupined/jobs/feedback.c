@@ -416,7 +416,7 @@ void feedback_note_recipients(const struct node *node, const struct rules *rules
 
 	for (size_t at = 0; at < addresses->len; at += strlen((const char *)addresses->data + at) + 1)
 		correspondent_add(node->tally, (const char *)addresses->data + at);
-	if (!rules->settings.junk_senders || !rules->settings.junk_allow_recipients)
+	if (!rules->settings.junk_senders)
 		return;
 	if (!addresses->len)
 		return;

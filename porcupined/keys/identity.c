@@ -47,8 +47,7 @@ static void rsa_supply(struct tls *tls, const struct node_settings *settings, co
 
 int identity_load(const struct node_settings *settings, struct tls **out, struct keel_buffer *error)
 {
-	const bool supplies_rsa = settings->tls_self_signed && settings->tls_rsa_self_signed &&
-				  !*settings->tls_rsa_certificate;
+	const bool supplies_rsa = settings->tls_self_signed && !*settings->tls_rsa_certificate;
 	char hostname[256] = "";
 	bool made = false;
 	int ret = 0;

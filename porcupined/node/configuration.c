@@ -8,7 +8,6 @@
 #include "porcupined/mail/domain_limit.h"
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/defaults.h"
 
 const struct keel_setting *node_configuration_row(const char *name, struct keel_buffer *error)
 {
@@ -137,12 +136,8 @@ static int stored_apply(struct node_configuration *configuration, const char *na
 
 	if (!err && route)
 		return 0;
-	if (!err) {
-		const struct keel_setting *row = node_configuration_row(name, &why);
-
-		keel_defaults_mark_explicit(&node_settings_table, &configuration->settings, row);
-		return keel_setting_parse(row, &configuration->settings, value, NULL);
-	}
+	if (!err)
+		return keel_setting_parse(node_configuration_row(name, &why), &configuration->settings, value, NULL);
 	if (err == -ENOMEM)
 		return err;
 	/* A cause that was cut within a character is not UTF-8. */
@@ -171,6 +166,23 @@ static int row_activate(struct node_configuration *configuration, const struct k
 	return keel_setting_copy(row, &configuration->settings, &running->settings);
 }
 
+static int retired_note(struct node_configuration *configuration, const struct node_settings *file)
+{
+	const struct keel_settings *table = &node_settings_table;
+
+	for (const struct keel_retired *row = table->retired; row < table->retired + table->n_retired; row++) {
+		const char *stored = json_string_value(json_object_get(configuration->stored, row->name));
+
+		if (stored && !keel_retired_agrees(row, stored) &&
+		    json_object_set_new(configuration->retired_stored, row->name, json_true()))
+			return -ENOMEM;
+		if (keel_retired_is_overruled(table, file, row) &&
+		    json_object_set_new(configuration->retired_file, row->name, json_true()))
+			return -ENOMEM;
+	}
+	return 0;
+}
+
 static int configuration_fill(struct node_configuration *configuration, const struct node_settings *file,
 			      const struct node_configuration *running)
 {
@@ -186,15 +198,13 @@ static int configuration_fill(struct node_configuration *configuration, const st
 		    keel_setting_copy(row, &configuration->settings, source))
 			return -ENOMEM;
 	}
-	configuration->settings.defaults = file->defaults;
 	json_object_foreach(configuration->stored, name, value) {
-		if (!strcmp(name, NODE_PASSWORD_NAME))
+		if (!strcmp(name, NODE_PASSWORD_NAME) || keel_retired_find(table, name))
 			continue;
 		if (stored_apply(configuration, name, json_string_value(value)))
 			return -ENOMEM;
 	}
-	/* A stored level also selects the defaults of the settings that belong to the machine. */
-	if (keel_defaults_apply(table, &configuration->settings))
+	if (retired_note(configuration, file))
 		return -ENOMEM;
 	for (const struct keel_setting *row = table->rows; row < table->rows + table->n; row++)
 		if ((row->flags & NODE_SETTING_CLUSTER) && row_activate(configuration, row, running))
@@ -214,6 +224,8 @@ struct node_configuration *node_configuration_new(const struct node_settings *fi
 	configuration->active = json_object();
 	configuration->waiting = json_object();
 	configuration->ignored = json_object();
+	configuration->retired_file = json_object();
+	configuration->retired_stored = json_object();
 	if (!configuration->waiting || !configuration->ignored || configuration_fill(configuration, file, running))
 		node_configuration_free(&configuration);
 	return configuration;
@@ -231,5 +243,7 @@ void node_configuration_free(struct node_configuration **at)
 	json_decref(configuration->active);
 	json_decref(configuration->waiting);
 	json_decref(configuration->ignored);
+	json_decref(configuration->retired_file);
+	json_decref(configuration->retired_stored);
 	free(configuration);
 }

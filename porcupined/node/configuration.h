@@ -19,6 +19,8 @@ struct node_configuration {
 	json_t *active;  /* the text of each of the cluster's settings in 'settings' */
 	json_t *waiting; /* the names of those that change at the next start, each with true */
 	json_t *ignored; /* the names of unusable stored values, each with the cause */
+	/* The names of retired settings whose value is overruled, each with true. */
+	json_t *retired_file, *retired_stored;
 };
 
 /* Returns NULL with the cause in 'error', unless it is a setting of the cluster. */

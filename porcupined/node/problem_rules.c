@@ -9,6 +9,7 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define STEP_KIND "step"
+#define RETIRED_KIND "defaults-missing" /* a settings file of the last release may name it */
 
 /* The text is "step" or "step:NAME". */
 static int ignored_step_check(const char *text, struct keel_buffer *error)
@@ -33,6 +34,8 @@ static int ignored_parse(char *const *texts, struct keel_buffer *out, struct kee
 		char name[64];
 
 		snprintf(name, sizeof(name), "%.*s", (int)strcspn(*texts, ":"), *texts);
+		if (!strcmp(name, RETIRED_KIND))
+			continue;
 		if (!strcmp(name, STEP_KIND)) {
 			if (ignored_step_check(*texts, error))
 				return -EINVAL;

@@ -6,19 +6,18 @@
 #include <sys/types.h>
 
 #include "porcupined/filter/token/check.h"
-#include "tools/lib/keel/setting.h"
+#include "tools/lib/keel/retired.h"
 
 #define PASSWORD_COST_MOST 11         /* of yescrypt */
 #define NODE_WEBMAIL_DIRECTORY_MAX 90 /* bytes; the path of a socket in it must fit struct sockaddr_un */
 #define NODE_URL_MAX 200
 
 struct node_settings {
-	struct keel_defaults defaults;
+	struct keel_retired_use retired;
 	char *user;
 	int log_level;
 	char *hostname;
 	char *postmaster;
-	bool postmaster_fallback;
 	uint64_t loops, workers;
 
 	char **smtp_listen, **lmtp_listen, **pop3_listen, **pop3s_listen, **imap_listen, **imaps_listen;
@@ -55,7 +54,6 @@ struct node_settings {
 	char *tls_certificate, *tls_key;
 	bool tls_self_signed;
 	char *tls_rsa_certificate, *tls_rsa_key;
-	bool tls_rsa_self_signed;
 
 	uint64_t message_size, text_line;
 	bool require_crlf, smtp_dsn, verify_routed;
@@ -75,14 +73,13 @@ struct node_settings {
 	bool exempt_loopback;
 	uint64_t guesses_per_client, guesses_per_account;
 	uint64_t sieve_messages_per_hour, sieve_replies_per_sender;
-	bool members_send_as_group, count_alias_targets, strict_requests, fresh_proof, restore_checks_owner;
+	bool members_send_as_group;
 	int own_password;  /* enum own_password */
 	int second_factor; /* enum second_factor */
-	bool require_own_from, forward_spam, keep_refused_redirects;
+	bool require_own_from, forward_spam;
 	uint64_t outside_recipients_per_hour, outside_recipients_per_day;
 	uint64_t reserved_connections, login_timeout, least_rate, rate_grace;
 	uint64_t connection_wait, login_wait, imap_keepalive;
-	bool allow_resent;
 	char **trusted_networks, **proxy_networks, **nat64_prefixes;
 
 	char **queue_dns;
@@ -97,13 +94,11 @@ struct node_settings {
 
 	int verify_mode; /* enum verify_mode */
 	char **verify_gateways, **verify_exempt_networks, **verify_exempt_forwarders, **verify_exempt_authors;
-	bool verify_trust_milter, pop3_junk;
 	char **forward_allowed_domains;
-	bool forward_owner_notice, sieve_include_needs_active;
-	bool verify_overrides_rules, forward_rewrite_from, forward_junk_notice;
-	bool forward_same_verdict, forward_report_failures, junk_suspect_unproven;
+	bool forward_owner_notice;
+	bool junk_suspect_unproven;
 	int junk_filter; /* enum junk_filter */
-	bool junk_senders, junk_allow_recipients;
+	bool junk_senders;
 	char **junk_block_lists, **junk_exempt_domains;
 	bool search_ignore_accents;
 	char **milter_inbound, **milter_submission;

@@ -30,7 +30,6 @@ int verify_rules_init(struct verify_rules *rules, const struct node_settings *se
 	int ret = keel_networks_parse(settings->verify_gateways, &rules->gateways, "verify.gateways", error);
 
 	rules->mode = (enum verify_mode)settings->verify_mode;
-	rules->trusts_milter = settings->verify_trust_milter;
 	if (!ret)
 		ret = keel_networks_parse(settings->verify_exempt_networks, &rules->exempt_networks,
 					  "verify.exempt_networks", error);

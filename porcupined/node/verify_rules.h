@@ -9,7 +9,6 @@
 /* A zeroed one is empty. */
 struct verify_rules {
 	enum verify_mode mode;
-	bool trusts_milter;
 	struct keel_networks gateways, exempt_networks;
 	struct keel_buffer exempt_forwarders, exempt_authors; /* canonical domains, each with a NUL */
 };

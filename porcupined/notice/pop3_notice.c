@@ -99,8 +99,7 @@ static void review_done(struct keel_worker_job *job)
 void pop3_notice_review(const struct login_client *c, const struct store_account *account, bool is_open)
 {
 	struct node *node = c->loop->node;
-	struct junk_review *review = c->rules->settings.pop3_junk && node->script_workers ? malloc(sizeof(*review))
-											  : NULL;
+	struct junk_review *review = node->script_workers ? malloc(sizeof(*review)) : NULL;
 
 	if (!review)
 		return;

@@ -18,9 +18,9 @@ static int by_domain(const void *a, const void *b)
 	return strcmp(x->route, y->route);
 }
 
-bool destination_replaces_author(const struct rules *rules, const struct queue_entry *entry, uint32_t flags)
+bool destination_replaces_author(const struct queue_entry *entry, uint32_t flags)
 {
-	if (!rules->settings.forward_rewrite_from || !(flags & QUEUE_UNPROVEN))
+	if (!(flags & QUEUE_UNPROVEN))
 		return false;
 	/* Entries of release 0.4.0 lack the argument. A signature covers the stored From. */
 	return entry->argument && !entry->signer;
@@ -34,7 +34,7 @@ static const struct route *entry_route(const struct outbound *o, const char *sen
 
 	if (queue_flags_job(flags) || queue_flags_notice(flags))
 		return NULL;
-	if (destination_replaces_author(o->rules, entry, flags))
+	if (destination_replaces_author(entry, flags))
 		from = strrchr(entry->argument, '@');
 	return routes_select(&o->rules->routes, to ? to + 1 : NULL, from ? from + 1 : entry->signer);
 }

@@ -9,7 +9,7 @@
 #define DESTINATION_JOBS '@'    /* begins the domain of entries with a job; a list's address may follow */
 
 /* Whether the entry leaves with a new From, and with its argument as the envelope sender. */
-bool destination_replaces_author(const struct rules *rules, const struct queue_entry *entry, uint32_t flags);
+bool destination_replaces_author(const struct queue_entry *entry, uint32_t flags);
 /* Finds or adds the destination of an entry. Returns NULL if out of memory. */
 struct destination *destination_get(struct outbound *o, const char *sender, const char *recipient,
 				    const struct queue_entry *entry, uint32_t flags);

@@ -66,7 +66,7 @@ struct dsn *dsn_new(struct outbound *outbound, const struct item *item, const st
 	dsn->has_failed = !dsn->delay && !failures->action;
 	dsn->to_sender = kind != DSN_UNWANTED;
 	dsn->to_postmaster = dsn->has_failed && dsn_needs_postmaster(outbound->rules, item);
-	dsn->to_owner = dsn->has_failed && dsn_needs_notice(outbound->rules, item);
+	dsn->to_owner = dsn->has_failed && dsn_needs_notice(item);
 	dsn->n_failures = n;
 	/* Any client can provoke a notice, and must not get a body sent to a forged sender that way. */
 	dsn->whole = queue_flags_notice(item->message.flags) == QUEUE_NOTICE_NONE && dsn->has_failed &&

@@ -38,8 +38,8 @@ void dsn_trace(const struct dsn *dsn);
 /* Whether the postmaster gets a DSN if the item fails. */
 bool dsn_needs_postmaster(const struct rules *rules, const struct item *item);
 /* Whether the item's recipient then gets a notice that the redirecting account has the message. */
-bool dsn_needs_notice(const struct rules *rules, const struct item *item);
+bool dsn_needs_notice(const struct item *item);
 /* Whether a failure would lose the message without any report, so that the item must wait for an operator. */
-bool dsn_needs_hold(const struct rules *rules, const struct item *item);
+bool dsn_needs_hold(const struct item *item);
 
 #endif

@@ -94,22 +94,19 @@ bool dsn_needs_postmaster(const struct rules *rules, const struct item *item)
 		return queue_flags_notify(item->message.flags) == SMTP_NOTIFY_NEVER;
 	if (queue_failure_needs_postmaster(item->message.flags, drops_spam))
 		return true;
-	return rules->settings.forward_report_failures && item_lacks_owner(item);
+	return item_lacks_owner(item);
 }
 
-bool dsn_needs_notice(const struct rules *rules, const struct item *item)
+bool dsn_needs_notice(const struct item *item)
 {
-	if (!rules->settings.forward_report_failures || !item_is_sent(item) || !item_is_redirect(item))
-		return false;
-	/* With that setting, a redirect lacks the flag only if the account has a copy already. */
-	return item->message.flags & QUEUE_KEEP || rules->settings.keep_refused_redirects;
+	return item_is_sent(item) && item_is_redirect(item);
 }
 
-bool dsn_needs_hold(const struct rules *rules, const struct item *item)
+bool dsn_needs_hold(const struct item *item)
 {
 	const uint32_t flags = item->message.flags;
 
-	if (!rules->settings.forward_report_failures || item_is_redirect(item))
+	if (item_is_redirect(item))
 		return false;
 	/* The report has the only copy of the message that it quotes. Any client can forge a Message-ID, but no ID. */
 	if (item_has_postmaster_id(item))

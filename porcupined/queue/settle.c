@@ -276,11 +276,11 @@ static enum course judge(struct outbound *o, struct item *item, const struct smt
 		log_outcome(o, item, outcome, server, "message failed: the postmaster gets it", "undelivered");
 		return ESCALATE;
 	}
-	if (has_failed && !bounce && dsn_needs_notice(o->rules, item)) {
+	if (has_failed && !bounce && dsn_needs_notice(item)) {
 		log_outcome(o, item, outcome, server, "redirect failed: the account has a copy", "undelivered");
 		return ESCALATE;
 	}
-	if (has_failed && dsn_needs_hold(o->rules, item)) {
+	if (has_failed && dsn_needs_hold(item)) {
 		keel_count(&node_metric.queue_failures_held);
 		log_outcome(o, item, outcome, server, "message failed: held for an operator", "deferred");
 		return HOLD;
@@ -346,7 +346,7 @@ static bool outcome_is_decision(const struct outbound *o, const struct item *ite
 	if (outcome->fate == SMTP_FATE_TAKEN)
 		return true;
 	/* Only the queue's owner can hold an entry. */
-	if (dsn_needs_hold(o->rules, item))
+	if (dsn_needs_hold(item))
 		return false;
 	return outcome->fate == SMTP_FATE_REFUSED && outcome->code;
 }

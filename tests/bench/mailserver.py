@@ -12,7 +12,6 @@ import time
 from osnc import TOP, Failure
 from osnc.node import Daemon
 from osnc.ports import ports_allocate
-from osnc.settings import LEVEL
 from osnc.wait import wait_for
 
 BIN = os.path.join(TOP, "build/default/bin")
@@ -22,7 +21,6 @@ PASSWORD = "test"
 CALLS = ("fsync", "fdatasync", "sync_file_range", "syncfs", "sync")
 
 CONFIG = """
-defaults = "{level}";
 problems.check_domains = false; # its domain is not in DNS
 user = "";
 hostname = "mx.porc.test";
@@ -139,7 +137,7 @@ class Node:
 		subprocess.run(["rm", "-rf", folder], check=True)
 		os.makedirs(os.path.join(folder, "store"), mode=0o700)
 		with open(os.path.join(folder, "config"), "w", encoding="ascii") as file:
-			file.write(CONFIG.format(level=LEVEL, folder=folder, **self.ports) + settings)
+			file.write(CONFIG.format(folder=folder, **self.ports) + settings)
 		self.daemon = Daemon(folder, ports=self.ports)
 		self.daemon.program, self.ask = os.path.join(BIN, "porcupined"), self.daemon.ask
 		try:

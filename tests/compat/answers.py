@@ -5,6 +5,7 @@ import os
 import subprocess
 
 FIXTURES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fixtures")
+RETIRED = "(retired)"  # the answer about a setting that is still accepted, but has no value any more
 
 
 def command_json(*command):
@@ -21,7 +22,7 @@ def differences(old, new, path):
 	elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
 		for index, (one, other) in enumerate(zip(old, new)):
 			yield from differences(one, other, f"{path}[{index}]")
-	elif old != new:
+	elif new not in (old, RETIRED):
 		yield f"{path}: was {old!r}, is {new!r}"
 
 

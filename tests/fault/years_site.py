@@ -41,7 +41,7 @@ class Site(Deployment):
 		self.dns = Names({HOST: [("A", "127.0.0.1")]})
 		self.sink = Remote("127.0.0.1", say={"RCPT": lambda line: "450 4.2.0 later" if "<busy@" in line else "250 OK"})
 		super().__init__(directory, {
-			**SIZES, "tls_rsa.self_signed": None, "problems.check_domains": None,
+			**SIZES, "problems.check_domains": None,
 			"hostname": HOST, "retention.trash": "1d", "queue.dns": [self.dns.address],
 			"queue.smarthost": f"127.0.0.1:{self.sink.port}"}, "sharded")
 		for node in self.nodes:

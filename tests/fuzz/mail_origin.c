@@ -81,8 +81,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	message_header_feed(&header, data, len);
 	origin_authors_read(origin, data, header.length);
-	origin_results_adopt(origin, (struct message_text){ data, len },
-			     (struct message_text){ data, size % 2 ? len : 0 });
 	origin_gateways_skip(origin, data, header.length, &(struct keel_networks){ 0 });
 	if (!*origin->address)
 		strcpy(origin->address, size % 2 ? "192.0.2.1" : "2001:db8::1");

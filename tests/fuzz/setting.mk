@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call fuzzer,setting,tests/fuzz/setting.c $(patsubst %,tools/lib/keel/%.c,assert defaults retired setting setting_file text buffer cleanup disk),libconfig,))
+$(eval $(call fuzzer,setting,tests/fuzz/setting.c $(patsubst %,tools/lib/keel/%.c,assert retired setting setting_file text buffer cleanup disk),libconfig,))

@@ -26,7 +26,6 @@ mkdir /etc/node$n
 	echo "store.path = \"/var/lib/node$n/store\"; control.path = \"/run/node$n/control\";"
 	echo "tls = { certificate = \"/var/lib/node$n/tls.crt\"; key = \"/var/lib/node$n/tls.key\"; };"
 	echo "webmail.directory = \"/run/node$n/absent\";"
-	grep '^defaults = ' /etc/porcupine/porcupined.conf
 	printf '%s.listen = [];\n' smtp lmtp submission submissions pop3 pop3s imap imaps
 } >/etc/node$n/porcupined.conf
 sed "s/Directory=porcupine$/Directory=node$n/; s|sbin/porcupined|& --config /etc/node$n/porcupined.conf|" \

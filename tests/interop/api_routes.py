@@ -96,7 +96,6 @@ ROUTES = [
 	*((route, ROOT, {}) for route in ("reload", "scrub", "compact", "dashboard.password", "role.list", "api_token.list")),
 	("problems.test", ROOT, {}),
 	("upgrade.finish", ROOT, {}),
-	("upgrade.defaults", ROOT, {"dry_run": True}),
 	("secrets.rotate", ROOT, {}),
 	("junk.status", READER, {}),
 	("junk.train", ROOT, {}),

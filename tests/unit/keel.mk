@@ -34,7 +34,8 @@ $(eval $(call unit,keel_netlink,$(T)/netlink.c $(K)/netlink.c $(K)/extack.c $(K)
 $(eval $(call unit,keel_rtnetlink,$(T)/rtnetlink.c $(K)/rtnetlink.c $(K)/extack.c $(K)/buffer.c $(K)/cleanup.c,libnl-genl-3.0,))
 $(eval $(call unit,keel_option,$(T)/option.c $(K)/option.c $(K)/buffer.c,,))
 $(eval $(call unit,keel_subcommand,$(T)/subcommand.c $(wildcard $(K)/subcommand*.c) $(K)/option.c $(K)/buffer.c,,))
-KEEL_SETTING := $(K)/assert.c $(K)/defaults.c $(K)/retired.c $(K)/setting.c $(K)/setting_file.c $(K)/text.c $(K)/buffer.c $(K)/cleanup.c $(K)/disk.c
+KEEL_SETTING := $(K)/assert.c $(K)/retired.c $(K)/setting.c $(K)/setting_file.c $(K)/text.c $(K)/buffer.c $(K)/cleanup.c $(K)/disk.c
+$(eval $(call unit,keel_retired,tests/unit/keel/retired.c $(KEEL_SETTING),libconfig,))
 WRAP_ALLOCATION := -Wl,--wrap=calloc,--wrap=realloc,--wrap=strdup,--wrap=strndup
 $(eval $(call unit,keel_setting,$(T)/setting.c $(KEEL_SETTING),libconfig,$(WRAP_ALLOCATION)))
 $(eval $(call unit,keel_files,$(T)/files.c $(patsubst %,$(K)/%.c,buffer cleanup descriptor disk files files_request),,))

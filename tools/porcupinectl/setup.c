@@ -157,32 +157,11 @@ static bool role_grant(struct setup *setup)
 			 json_pack("{s:s, s:s}", "address", setup->address, "role", "administrator"));
 }
 
-static json_t *setting_fetch(struct setup *setup, const char *name)
+static bool contacts_list(struct setup *setup)
 {
-	json_t *row;
-	size_t i;
-
-	setup_ask(setup, "cluster.settings", json_object());
-	json_array_foreach(json_object_get(setup->answer, "settings"), i, row)
-		if (!strcmp(text_of(row, "name"), name))
-			return row;
-	return NULL;
-}
-
-/* The administrator gets the postmaster's mail at every level of defaults, unless the site has stored the opposite. */
-static bool fallback_enable(struct setup *setup)
-{
-	static const char name[] = "postmaster_fallback";
-	json_t *row = setting_fetch(setup, name);
-	bool is_on = !strcmp(text_of(row, "value"), "true");
-
-	/* A failure must not hide a generated password. The result then lists no address. */
-	if (!is_on && !strcmp(text_of(row, "source"), "file"))
-		is_on = setup_ask(setup, "cluster.set", json_pack("{s:s, s:s}", "name", name, "value", "true"));
-	if (is_on)
-		json_object_set_new(setup->result, "contacts_forwarded",
-				    json_pack("[s+, s+, s+]", "postmaster@", setup->domain, "abuse@", setup->domain,
-					      "postmaster@", text_of(setup->result, "hostname")));
+	json_object_set_new(setup->result, "contacts_forwarded",
+			    json_pack("[s+, s+, s+]", "postmaster@", setup->domain, "abuse@", setup->domain,
+				      "postmaster@", text_of(setup->result, "hostname")));
 	return true;
 }
 
@@ -197,11 +176,11 @@ static bool junk_filter_fetch(struct setup *setup)
 int setup_run(const struct global *global, json_t *request, json_t **answer)
 {
 	static bool (*const steps[])(struct setup * setup) = {
-		host_check,    address_check,  domains_create, key_create,      report_account_create,
-		records_fetch, account_create, role_grant,     fallback_enable, junk_filter_fetch,
+		host_check,    address_check,  domains_create, key_create,    report_account_create,
+		records_fetch, account_create, role_grant,     contacts_list, junk_filter_fetch,
 	};
 	const char *address = text_of(request, "address");
-	json_auto_t *result = json_pack("{s:s, s:[], s:[]}", "address", address, "domains_added", "contacts_forwarded");
+	json_auto_t *result = json_pack("{s:s, s:[]}", "address", address, "domains_added");
 	struct setup setup = { global, request, result, text_of(request, "domain"), address };
 
 	for (size_t i = 0; i < KEEL_COUNT(steps); i++) {
@@ -259,7 +238,5 @@ int setup_show(json_t *answer, FILE *out)
 	      "many are free only for small, non-commercial sites with a resolver of their own:\n"
 	      "  porcupinectl cluster set junk.block_lists zen.spamhaus.org\n",
 	      out);
-	if (*text_of(answer, "defaults_warning"))
-		fprintf(stderr, "porcupinectl: warning: %s\n", text_of(answer, "defaults_warning"));
 	return 0;
 }

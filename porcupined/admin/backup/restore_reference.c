@@ -122,7 +122,6 @@ int restore_account_is_stranger(const struct restore *restore, const struct stor
 				const struct store_account *account, bool was_restored)
 {
 	const char *saved_id = directory_account_id(saved), *id = directory_account_id(account);
-	const bool is_named = restore->address && !strcmp(restore->address, saved->address);
 
 	if (account_is_same(saved, account))
 		return 0;
@@ -130,8 +129,6 @@ int restore_account_is_stranger(const struct restore *restore, const struct stor
 		return strcmp(saved_id, id) != 0;
 	/* A restored account has a new ID, but the time of creation of its original. */
 	if (was_restored && saved->created == account->created)
-		return 0;
-	if (is_named && !saved_id && !id && !restore->admin->restore_checks_owner)
 		return 0;
 	return address_is_used(restore->admin->mail, saved->address, NULL);
 }

@@ -29,7 +29,7 @@ int restore_name_check(const struct restore *restore, const char *name)
 	if (ret <= 0)
 		return ret ? ret : RESTORE_WANTED;
 	if (is_added)
-		return restore->admin->restore_checks_owner ? RESTORE_DOMAIN_TAKEN : RESTORE_WANTED;
+		return RESTORE_DOMAIN_TAKEN;
 	/* An earlier restore may have brought the domain back. */
 	ret = admin_resolve(restore->admin->mail, domain, &found);
 	if (ret)

@@ -49,8 +49,6 @@ static int targets_have_reader(const struct search *search, const struct mail_ta
 	const struct mail_target *rows = mail_targets_get(targets, &n);
 	int ret = 0;
 
-	if (!search->rules->settings.postmaster_fallback)
-		return n > 0;
 	for (size_t i = 0; !ret && i < n; i++) {
 		if (rows[i].kind == MAIL_TARGET_ACCOUNT)
 			ret = address_has_reader(search->mail, search->rules->settings.forward_allowed_domains,
@@ -117,8 +115,6 @@ static int search_try_administrators(struct search *search, const char *domain)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer addresses = { 0 };
 	int ret = 0;
 
-	if (!search->rules->settings.postmaster_fallback)
-		return 0;
 	if (!search->holders) {
 		search->holders = json_array();
 		ret = role_holders_list(search->mail, search->is_partial, search->holders);
@@ -157,14 +153,14 @@ static int search_has_contact(const struct search *search)
 	if (request->contact == MAIL_CONTACT_ALIAS)
 		return 0;
 	if (request->contact == MAIL_CONTACT_DOMAIN)
-		return request->local && (rules->settings.postmaster_fallback || admin_is_postmaster(request->address));
+		return request->local;
 	/* Mail for the host's own name has nowhere else to go, also while that is no local domain. */
 	if (!request->local && strcmp(rules->origin, rules->hostname) != 0)
 		return 0;
 	snprintf(name, sizeof(name), "%.*s", (int)strcspn(request->address, "@"), request->address);
 	if (!strcmp(name, "root"))
 		return 1;
-	return rules->settings.postmaster_fallback ? host_has_user(name) : 0;
+	return host_has_user(name);
 }
 
 static int step_address(struct search *search)
@@ -229,7 +225,7 @@ static bool site_postmaster_is_borrowed(const struct search *search)
 	const char *at = strrchr(rules->own_postmaster, '@');
 	char host[256];
 
-	if (!at || !rules->settings.postmaster_fallback || search->request->contact == MAIL_CONTACT_DOMAIN)
+	if (!at || search->request->contact == MAIL_CONTACT_DOMAIN)
 		return false;
 	return address_domain(rules->hostname, host) || strcmp(at + 1, host) != 0;
 }
@@ -331,7 +327,7 @@ static int search_complete(struct search *search)
 		*search = search_init(search->mail, search->rules, search->request);
 		ret = search_run(search);
 	}
-	if (!ret && !search->read.rows.len && search->rules->settings.postmaster_fallback)
+	if (!ret && !search->read.rows.len)
 		unread_report(search->request);
 	return ret;
 }
@@ -382,7 +378,7 @@ int contact_resolve(struct mail *mail, const struct rules *rules, struct mail_re
 	ret = search_complete(&search);
 	if (ret)
 		return ret;
-	if (search.is_final && rules->settings.postmaster_fallback)
+	if (search.is_final)
 		ret = alias_append(&search, request->targets);
 	else
 		ret = search_append(&search, request->targets);

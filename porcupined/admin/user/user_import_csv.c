@@ -198,16 +198,12 @@ static int existing_check(struct import *import, json_t *row, const struct store
 }
 
 /* A cell may hold any remark instead of a password, so the rule applies to porcupinectl too. */
-static int password_check(struct import *import, const json_t *row, const char *address, struct keel_buffer *error)
+static int password_check(const json_t *row, const char *address, struct keel_buffer *error)
 {
 	const char *password = member_text(json_object_get(row, "request"), "password");
 	const char *cause = *password ? password_quality_check(password, address) : NULL;
 
-	if (cause && import->admin->strict_requests)
-		return admin_say(error, -EINVAL, "%s", cause);
-	if (cause)
-		note_add(import, row, "the password is weak: change it");
-	return 0;
+	return cause ? admin_say(error, -EINVAL, "%s", cause) : 0;
 }
 
 static bool row_is_suspended(const json_t *row)
@@ -243,7 +239,7 @@ static int row_check(struct import *import, json_t *row, struct keel_buffer *err
 		return existing_check(import, row, &account);
 	ret = request_authorize(admin, "user.add", request, error);
 	if (!ret)
-		ret = password_check(import, row, address, error);
+		ret = password_check(row, address, error);
 	if (hazard_quota_is_tiny(quota))
 		account_sheet_note(&import->sheet, row_line(row), HAZARD_QUOTA_FORMAT, quota);
 	if (row_is_suspended(row))

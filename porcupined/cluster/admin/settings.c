@@ -15,7 +15,6 @@
 #include "porcupined/node/route.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
-#include "tools/lib/keel/defaults.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/number.h"
@@ -269,6 +268,7 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer canonical = { 0 };
 	const char *name = json_string_value(json_object_get(request, "name"));
 	const char *value = json_string_value(json_object_get(request, "value"));
+	const struct keel_retired *retired;
 	int err;
 
 	if (!name || !value) {
@@ -276,6 +276,11 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 		return -EINVAL;
 	}
 	keel_buffer_printf(error, "cannot set %s: ", name);
+	retired = keel_retired_find(&node_settings_table, name);
+	if (retired && settings_retired_check(retired, value, error))
+		return -EINVAL;
+	if (retired)
+		return change_run(admin->node, name, settings_retired_value(admin->node, retired), result, error);
 	if (admin->principal && node_configuration_is_path(name)) {
 		keel_buffer_puts(error, "it names a path on the server; run porcupinectl cluster set on a node");
 		return -EACCES;
@@ -318,7 +323,7 @@ int settings_unset_run(const struct admin *admin, json_t *request, json_t **resu
 	}
 	/* That covers the names of other releases. */
 	stored = json_object_get(json_object_get(report, "stored"), name) || !strcmp(name, NODE_PASSWORD_NAME);
-	if (!stored && !node_configuration_row(name, error))
+	if (!stored && !keel_retired_find(&node_settings_table, name) && !node_configuration_row(name, error))
 		return -EINVAL;
 	successor = settings_file_value_get(name);
 	if (successor && json_is_true(json_object_get(request, "refuse_unsafe")))
@@ -379,8 +384,12 @@ void settings_restore(const struct admin *admin, int fd, bool is_new, struct kee
 		keel_buffer_puts(notes, "the backup's file SETTINGS is unreadable, so no setting is restored\n");
 	json_object_foreach(values, name, value) {
 		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+		const struct keel_retired *retired = keel_retired_find(&node_settings_table, name);
 
-		if (json_object_get(json_object_get(report, "stored"), name))
+		if (retired && settings_retired_check(retired, json_string_value(value), &why))
+			keel_buffer_printf(notes, "the setting %s is not restored: %s\n", name,
+					   keel_buffer_text(&why) ?: "out of memory");
+		if (retired || json_object_get(json_object_get(report, "stored"), name))
 			continue;
 		if (!is_new)
 			setting_skip(name, json_string_value(value), notes);

@@ -24,7 +24,7 @@ json_t *settings_file_value_get(const char *name);
 bool settings_report_answer(const char *question, struct keel_buffer *answer);
 /* Returns the reports by node name, with null for a node that is down or has sent none. May wait for a peer. */
 json_t *settings_reports_gather(struct node *node);
-/* Returns an array of objects with "setting", "nodes" and "text". A hazard also has "unsafe". */
+/* Returns an array of objects with "setting", "nodes" and "text". A hazard also has "unsafe", a retired setting "retired". */
 json_t *settings_warnings(struct node *node);
 
 /* settings.c */
@@ -38,6 +38,14 @@ int settings_store_at(struct node *node, const char *name, const char *value, ui
 		      struct keel_buffer *error);
 /* As in struct admin. */
 void settings_restore(const struct admin *admin, int fd, bool is_new, struct keel_buffer *notes);
+
+/* settings_retired.c */
+/* Returns 0 for the value that always applies, or -EINVAL with the cause. */
+int settings_retired_check(const struct keel_retired *row, const char *value, struct keel_buffer *error);
+/* Returns what to store when an operator sets that value: nothing, unless it must replace one that is still in use. */
+const char *settings_retired_value(struct node *node, const struct keel_retired *row);
+/* After the finish: removes the stored values that agree. Returns as settings_store(). */
+int settings_retired_remove(struct node *node, struct keel_buffer *error);
 
 /* password.c. Functions return 0 or -errno. */
 /* Gives the valid hash: that in 'stored', unless the file was written without a majority to override it. */

@@ -10,10 +10,8 @@
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/member/membership/settings.h"
-#include "porcupined/node/defaults.h"
 #include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/defaults.h"
 
 #define QUESTION "\tsettings"
 #define NAMES_SHOWN 5
@@ -66,11 +64,8 @@ void settings_report_publish(const struct node_configuration *configuration, con
 					configuration->ignored, "problem", problem, "milter_failures",
 					json_array_size(milters) ? milters : NULL);
 
-	/* The key names the level, so that a node of another release does not take these for differences from its own. */
-	json_object_set_new(report, "level_differences",
-			    json_pack("{s:o*}", keel_level_names[KEEL_LEVEL_NEWEST],
-				      node_defaults_compare(configuration)));
-	json_object_set_new(report, "defaults_warning", node_defaults_warning(&configuration->settings));
+	json_object_set(report, "retired_file", configuration->retired_file);
+	json_object_set(report, "retired_stored", configuration->retired_stored);
 	report_replace(json_dumps(report, JSON_COMPACT | JSON_SORT_KEYS), file_values_build(configuration));
 }
 
@@ -282,6 +277,32 @@ static void troubles_warn(json_t *warnings, json_t *reports)
 	}
 }
 
+static void retired_warn(json_t *warnings, json_t *reports)
+{
+	const struct keel_settings *table = &node_settings_table;
+	json_auto_t *in_file = part_group(reports, "retired_file");
+	json_auto_t *in_store = part_group(reports, "retired_stored");
+
+	for (const struct keel_retired *row = table->retired; row < table->retired + table->n_retired; row++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+		json_t *files = json_object_get(in_file, row->name), *stores = json_object_get(in_store, row->name);
+
+		if (!files && !stores)
+			continue;
+		keel_retired_explain(row, &text);
+		if (stores)
+			keel_buffer_printf(&text, " Run porcupinectl cluster unset %s.", row->name);
+		if (files) {
+			keel_buffer_puts(&text, " Remove the line from the settings file of ");
+			nodes_append(&text, files);
+			keel_buffer_puts(&text, ", and run porcupinectl reload there.");
+		}
+		json_array_append_new(warnings,
+				      json_pack("{s:s, s:O, s:s, s:b}", "setting", row->name, "nodes", stores ?: files,
+						"text", keel_buffer_text(&text), "retired", true));
+	}
+}
+
 static void milters_warn(json_t *warnings, json_t *reports)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -351,9 +372,7 @@ json_t *settings_warnings(struct node *node)
 	for (size_t i = 0; i < node_settings_table.n; i++)
 		if (node_settings_table.rows[i].flags & NODE_SETTING_ALIKE)
 			difference_warn(warnings, reports, node_settings_table.rows[i].name);
-	/* Levels may differ without any effect, as when one node has kept the file of an earlier release. */
-	if (json_array_size(warnings))
-		difference_warn(warnings, reports, KEEL_DEFAULTS_NAME);
+	retired_warn(warnings, reports);
 	hazards_warn(warnings, reports);
 	troubles_warn(warnings, reports);
 	milters_warn(warnings, reports);

@@ -6,6 +6,7 @@
 
 #include "porcupined/admin/gate.h"
 #include "porcupined/cluster/admin/cluster.h"
+#include "porcupined/cluster/admin/settings.h"
 #include "porcupined/mail/feature.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -132,6 +133,8 @@ int upgrade_finish_run(const struct admin *admin, json_t *request, json_t **resu
 	const bool changes = mail_version(node->mail) < CLUSTER_VERSION_LATEST;
 	int err = node->member ? member_upgrade_finish(node->member, error) : lone_finish(node->store, error);
 
+	if (!err)
+		err = settings_retired_remove(admin->node, error);
 	if (!err)
 		err = upgrade_status_run(admin, request, result, error);
 	verb_result_set_changed(*result, changes);

@@ -58,11 +58,6 @@ void origin_authors_read(struct origin *origin, const void *header, size_t n);
 void origin_gateways_skip(struct origin *origin, const void *header, size_t n, const struct keel_networks *gateways);
 /* Sets the sender, which is unquoted, after the client. */
 void origin_sender_set(struct origin *origin, const char *sender);
-/*
- * Takes the verdict from another verifier's Authentication-Results, if that has all that origin_judge() needs. 'header'
- * is the message's.
- */
-bool origin_results_adopt(struct origin *origin, struct message_text value, struct message_text header);
 
 /* ---- origin.c ---- */
 

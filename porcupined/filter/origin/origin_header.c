@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The fields that other servers have written about a message: Received and Authentication-Results. */
+/* The Received fields that other servers have written about a message. */
 #include <arpa/inet.h>
 #include <fnmatch.h>
 #include <stdio.h>
@@ -8,7 +8,6 @@
 #include "porcupined/filter/origin/origin.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define METHOD "dmarc="
 #define TEXT_SIZE 1024 /* of a token */
 
 static void text_copy(char out[TEXT_SIZE], struct message_text text)
@@ -16,14 +15,6 @@ static void text_copy(char out[TEXT_SIZE], struct message_text text)
 	snprintf(out, TEXT_SIZE, "%.*s", (int)(text.len < TEXT_SIZE ? text.len : TEXT_SIZE), (const char *)text.at);
 }
 
-static bool token_is_special(const struct message_token *token, char special)
-{
-	return token->kind == MESSAGE_TOKEN_SPECIAL && *token->text.at == (uint8_t)special;
-}
-
-/* ---- Received ---- */
-
-/* Reads an address that ends at 'end', or at the end of the text. */
 static bool address_read(const char *text, const char *end, char out[INET6_ADDRSTRLEN])
 {
 	char bare[INET6_ADDRSTRLEN];
@@ -176,95 +167,4 @@ void origin_gateways_skip(struct origin *origin, const void *header, size_t n, c
 	}
 	/* A user or a program of the gateway has submitted the message. */
 	strcpy(origin->address, has_field ? gateway : "");
-}
-
-/* ---- Authentication-Results ---- */
-
-struct foreign_result {
-	char result[TEXT_SIZE], author[TEXT_SIZE];
-	enum dmarc_policy policy;
-};
-
-static void value_take(const char *text, const char *key, char out[TEXT_SIZE])
-{
-	if (!strncasecmp(text, key, strlen(key)))
-		snprintf(out, TEXT_SIZE, "%.*s", (int)strcspn(text + strlen(key), " "), text + strlen(key));
-}
-
-/* rspamd writes "(policy=reject)", and OpenDMARC "(p=reject dis=none)". Returns whether another result may follow. */
-static bool result_read(struct keel_cursor *cursor, struct foreign_result *found)
-{
-	char text[TEXT_SIZE], policy[TEXT_SIZE] = "";
-	struct message_token token = { .kind = MESSAGE_TOKEN_ATOM };
-
-	*found->author = '\0';
-	for (bool first = true; message_token_next(cursor, &token) && !token_is_special(&token, ';'); first = false) {
-		text_copy(text, token.text);
-		if (first && token.kind == MESSAGE_TOKEN_ATOM)
-			value_take(text, METHOD, found->result);
-		else if (token.kind == MESSAGE_TOKEN_ATOM)
-			value_take(text, "header.from=", found->author);
-		if (token.kind != MESSAGE_TOKEN_COMMENT)
-			continue;
-		value_take(text, "policy=", policy);
-		value_take(text, "p=", policy);
-	}
-	found->policy = dmarc_policy_find(policy);
-	return keel_cursor_left(cursor) && token_is_special(&token, ';');
-}
-
-static unsigned mentions_count(struct message_text text)
-{
-	unsigned count = 0;
-
-	for (size_t i = 0; i + strlen(METHOD) <= text.len; i++)
-		count += !strncasecmp((const char *)text.at + i, METHOD, strlen(METHOD));
-	return count;
-}
-
-/* Verifiers quote the sender's text without escaping it, so the sender can make that look like a result. */
-static bool results_are_ambiguous(const struct origin *origin, struct message_text value, struct message_text header)
-{
-	struct message_field field;
-	struct keel_cursor cursor;
-
-	if (mentions_count(value) != 1 || strcasestr(origin->local, METHOD) || strcasestr(origin->helo, METHOD))
-		return true;
-	for (keel_cursor_init(&cursor, header.at, header.len); message_field_next(&cursor, &field);) {
-		const bool is_quoted =
-			message_text_is(field.name, "From") || message_text_is(field.name, "DKIM-Signature") ||
-			message_text_is(field.name, "ARC-Seal") || message_text_is(field.name, "ARC-Message-Signature");
-
-		if (is_quoted && mentions_count(field.value))
-			return true;
-	}
-	/* The sender's local part may have been cut, and an invalid domain is not kept. */
-	return strlen(origin->local) + 1 == sizeof(origin->local) || (!origin->is_null && !*origin->domain);
-}
-
-bool origin_results_adopt(struct origin *origin, struct message_text value, struct message_text header)
-{
-	struct dmarc_verdict *verdict = &origin->authors[0].verdict;
-	struct foreign_result found = { .policy = DMARC_POLICY_UNKNOWN };
-	struct keel_cursor cursor;
-
-	keel_cursor_init(&cursor, value.at, value.len);
-	while (result_read(&cursor, &found) && !*found.result)
-		continue;
-	if (origin->author_count != 1 || results_are_ambiguous(origin, value, header))
-		return false;
-	if (!strcasecmp(found.result, "none")) {
-		*verdict = (struct dmarc_verdict){ DMARC_NONE };
-		return true;
-	}
-	/* The other verifier may have read another address in From. */
-	if (strcasecmp(found.author, origin->authors[0].domain) != 0)
-		return false;
-	if (!strcasecmp(found.result, "pass"))
-		*verdict = (struct dmarc_verdict){ DMARC_PASS, .is_proven = true };
-	else if (!strcasecmp(found.result, "fail") && found.policy != DMARC_POLICY_UNKNOWN)
-		*verdict = (struct dmarc_verdict){ DMARC_FAIL, found.policy };
-	else
-		return false;
-	return true;
 }

@@ -133,8 +133,7 @@ static void login_done(struct pop3_server *p, int result)
 	user_login_note(&p->c, result, pop3_reason_name(reason));
 	if (reason == POP3_REASON_NONE) {
 		p->good = true;
-		if (p->c.rules->settings.pop3_junk)
-			user_junk_review(&p->c, p->junk);
+		user_junk_review(&p->c, p->junk);
 	} else {
 		free(keel_take(p->messages));
 		free(keel_take(p->shown));
@@ -222,8 +221,6 @@ static bool pop3_junk_is_requested(const struct connection *c, const struct keel
 	char name[STORE_ADDRESS_MAX];
 	const char *detail;
 
-	if (!c->rules->settings.pop3_junk)
-		return false;
 	rules_login_name(c->rules, *credentials->identity ? credentials->identity : credentials->user, true, name);
 	detail = strchr(name, '+');
 	return detail && !strncmp(detail, POP3_JUNK_DETAIL "@", strlen(POP3_JUNK_DETAIL "@"));

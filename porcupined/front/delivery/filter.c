@@ -117,7 +117,7 @@ int owner_init(struct owner *owner, struct filter *filter, struct envelope_targe
 		.spam = verdict >= ENVELOPE_SPAM,
 		/* A leaver never looks into Junk, so an heir in the site gets the message, with its verdict. */
 		.keeps_junk = !envelope_may_forward(filter->message, target) && !target->has_left,
-		.forged = verdict == ENVELOPE_FORGED && filter->rules->settings.verify_overrides_rules,
+		.forged = verdict == ENVELOPE_FORGED,
 		.shared_recipient = owner_shares_recipient(envelope, target),
 		.read = owner_read,
 		.key_exists = owner_key_exists,

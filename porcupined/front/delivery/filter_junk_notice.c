@@ -46,8 +46,6 @@ int owner_limit_notify(struct owner *owner, const char *recipient)
 	KEEL_CLEANUP(forward_notice_exit) struct forward_notice notice = { .cause = FORWARD_CAUSE_LIMIT };
 	int ret;
 
-	if (!owner->filter->rules->settings.forward_report_failures)
-		return 0;
 	if (envelope_address_quote(&path, recipient, true))
 		return -ENOMEM;
 	notice.recipient = (const char *)path.data;
@@ -85,8 +83,6 @@ int owner_junk_notify(struct owner *owner, const struct sieve_plan *plan)
 	bool is_in_junk = false, is_forwarded = false;
 	int ret = 0;
 
-	if (!owner->filter->rules->settings.forward_junk_notice)
-		return 0;
 	for (size_t i = 0; !ret && i < plan->n; i++) {
 		const struct sieve_action *action = &plan->actions[i];
 

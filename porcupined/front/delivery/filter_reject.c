@@ -35,17 +35,12 @@ static const char *reply_build(struct envelope *envelope, const char *reason)
 	return envelope_keep(envelope, reply.data, reply.len);
 }
 
-static bool report_is_forgone(const struct filter *filter, const struct envelope_target *target)
-{
-	return filter->rules->settings.forward_report_failures && target->notify == SMTP_NOTIFY_NEVER;
-}
-
 /* Returns the reason with which the target can be refused, or NULL. */
 static const char *target_refusal(const struct filter *filter, const struct envelope_target *target)
 {
 	const struct rejection *rows = (const struct rejection *)(void *)filter->rejections.data;
 	const bool reportable = *filter->message->sender && !filter->message->spam &&
-				!report_is_forgone(filter, target);
+				target->notify != SMTP_NOTIFY_NEVER;
 
 	for (size_t i = 0; target->outcome == ENVELOPE_REJECTED && i < filter->rejections.len / sizeof(*rows); i++) {
 		const struct sieve_action *action = &rows[i].action;

@@ -116,7 +116,7 @@ static bool redirect_needs_keep(const struct owner *owner, const struct store_de
 {
 	const char *account = owner->filter->message->entry.account;
 
-	if (!owner->filter->message->reports_failures || failure_bounces(row->return_path, row->flags))
+	if (failure_bounces(row->return_path, row->flags))
 		return false;
 	return account && strcasecmp(account, owner->account.address) != 0;
 }
@@ -147,9 +147,7 @@ void owner_finish(struct owner *owner, enum envelope_outcome *outcome, struct ke
 void filter_forwarding_set(struct envelope_message *message, const struct rules *rules)
 {
 	message->forwards_spam = rules->settings.forward_spam;
-	message->has_same_verdict = rules->settings.forward_same_verdict;
-	message->reports_failures = rules->settings.forward_report_failures;
-	message->notice_host = rules->settings.forward_junk_notice ? rules->hostname : NULL;
+	message->notice_host = rules->hostname;
 }
 
 /* Appends the quoted sender of a redirected copy, unless the copy keeps the original one. */
@@ -183,11 +181,8 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 	if (filter->message->spam || (owner->target->notify && !notify))
 		notify = SMTP_NOTIFY_NEVER;
 	queued.flags = (queued.flags & ~NOTIFY_MASK) | notify << QUEUE_NOTIFY_SHIFT;
-	/* Without a bounce, a refusal would lose the message unnoticed. */
-	if (filter->rules->settings.keep_refused_redirects || filter->message->spam || owner->input.forward)
-		queued.flags |= QUEUE_KEEP;
-	if (filter->rules->settings.forward_report_failures && !failure_bounces(queued.sender, queued.flags))
-		queued.flags |= QUEUE_KEEP;
+	/* If the redirect fails, the account gets the message, unless owner_finish() finds that it has a copy. */
+	queued.flags |= QUEUE_KEEP;
 	if (!*queued.entry.orcpt)
 		queued.entry.orcpt = envelope_orcpt_build(&orcpt, envelope_text(envelope, owner->target->recipient));
 	if (!owner->redirects++)

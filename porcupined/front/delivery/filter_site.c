@@ -65,7 +65,7 @@ static int personal_source_read(const struct owner *owner, const char *name, str
 	static struct keel_log_limit limit = { .burst = 1, .interval = 60 };
 	const int ret = source_read(owner->filter->node->mail, &owner->account, name, OWNER_TIMEOUT_MS, source);
 
-	if (ret <= 0 || !owner->filter->rules->settings.sieve_include_needs_active)
+	if (ret <= 0)
 		return ret;
 	if (owner->script && *owner->script->name)
 		return ret;

@@ -87,7 +87,7 @@ static int redirect_add(const struct job *job, struct posting *posting, struct p
 /* The message must not be lost, but its sender needs no bounce if the redirecting account has stored it. */
 static int redirect_drop(struct job *job)
 {
-	if (job->message.flags & QUEUE_KEEP || !job->rules->settings.keep_refused_redirects)
+	if (job->message.flags & QUEUE_KEEP)
 		return job_refuse(job, -ENOENT);
 	job_trace_departed(job, job->sender, job->recipient);
 	return job_finish(job);

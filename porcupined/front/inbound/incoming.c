@@ -250,7 +250,7 @@ static bool stage_check_spam(struct incoming *in)
 	if (!n || !in->spam || in->held || in->c->rules->settings.forward_spam)
 		return false;
 	/* A list breaks its authors' proofs, and suspends a member whose address refuses posts. The copies are held. */
-	if (in->c->rules->settings.forward_same_verdict && in->is_list_post && in->is_forged && !in->is_marked)
+	if (in->is_list_post && in->is_forged && !in->is_marked)
 		return false;
 	for (size_t i = 0; i < n; i++)
 		if (targets[i].kind != ENVELOPE_FORWARD)

@@ -70,7 +70,7 @@ static int address_excuse(const struct job_step *step, const char *address, cons
 	snprintf(resolve.address, sizeof(resolve.address), "%s", address);
 	if (mail_resolve(step->node->mail, &resolve) != MAIL_DONE)
 		return resolve.call.error;
-	if (step->rules->settings.postmaster_fallback && mail_targets_have_postmaster(&targets))
+	if (mail_targets_have_postmaster(&targets))
 		*cause = NULL;
 	rows = mail_targets_get(&targets, &n);
 	for (size_t i = 0; i < n; i++)

@@ -201,7 +201,6 @@ static void services_examine(const struct examination *at)
 	json_auto_t *training = training_status();
 	json_auto_t *resolver = dns_health_problems(), *report = settings_report_get();
 	const char *unapplied = json_string_value(json_object_get(report, "problem"));
-	const char *defaults = json_string_value(json_object_get(report, "defaults_warning"));
 
 	if (node_metric.resolver_failing)
 		examination_note(at, PROBLEM_RESOLVER_FAILING, line_first(resolver));
@@ -214,8 +213,6 @@ static void services_examine(const struct examination *at)
 				 "its statistics are unreachable: check the controller and Redis");
 	if (unapplied)
 		examination_note(at, PROBLEM_SETTING_INACTIVE, unapplied);
-	if (defaults)
-		examination_note(at, PROBLEM_DEFAULTS_MISSING, defaults);
 }
 
 static void dns_examine(const struct examination *at)

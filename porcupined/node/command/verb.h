@@ -13,16 +13,15 @@ struct node;
 /* A verb's least role, and flags. */
 enum access {
 	ACCESS_ROLE_MASK = 7,
-	ACCESS_READS = 1 << 3,   /* it changes nothing */
-	ACCESS_OWNER = 1 << 4,   /* every account may run it on itself */
-	ACCESS_SHOWS = 1 << 5,   /* without optional parameters, it is ACCESS_VIEW */
-	ACCESS_REVIVES = 1 << 6, /* it can act on a removed account */
-	ACCESS_EVENTS = 1 << 7,  /* the answer has trace "events", which are reduced to the principal's domains */
-	ACCESS_PROOF = 1 << 8,   /* on the own account, it needs the current password */
-	ACCESS_LOCKS = 1 << 9,   /* it would lock the principal out of the own account */
-	ACCESS_LASTING =
-		1 << 10, /* its effect outlasts the session: with auth.fresh_proof, it needs the current password */
-	ACCESS_NAMES = 1 << 11, /* it creates the address that it is given */
+	ACCESS_READS = 1 << 3,    /* it changes nothing */
+	ACCESS_OWNER = 1 << 4,    /* every account may run it on itself */
+	ACCESS_SHOWS = 1 << 5,    /* without optional parameters, it is ACCESS_VIEW */
+	ACCESS_REVIVES = 1 << 6,  /* it can act on a removed account */
+	ACCESS_EVENTS = 1 << 7,   /* the answer has trace "events", which are reduced to the principal's domains */
+	ACCESS_PROOF = 1 << 8,    /* on the own account, it needs the current password */
+	ACCESS_LOCKS = 1 << 9,    /* it would lock the principal out of the own account */
+	ACCESS_LASTING = 1 << 10, /* its effect outlasts the session: it needs the current password */
+	ACCESS_NAMES = 1 << 11,   /* it creates the address that it is given */
 
 	ACCESS_LOCAL = ROLE_NONE, /* only the control socket and the node itself */
 	ACCESS_VIEW = ROLE_READ_ONLY | ACCESS_READS,

@@ -159,6 +159,13 @@ static void redundancy_examine(struct problem_set *findings, const json_t *redun
 		finding->count = (unsigned)(REDUNDANCY_LEVEL_MAX - level);
 }
 
+static enum problem_kind warning_classify(json_t *warning)
+{
+	if (flag_get(warning, "unsafe"))
+		return PROBLEM_SETTING_UNSAFE;
+	return flag_get(warning, "retired") ? PROBLEM_SETTING_RETIRED : PROBLEM_SETTING_INACTIVE;
+}
+
 static void configuration_examine(struct problem_set *findings, json_t *status)
 {
 	json_t *upgrade = json_object_get(status, "upgrade"), *warning;
@@ -166,13 +173,10 @@ static void configuration_examine(struct problem_set *findings, json_t *status)
 
 	if (upgrade && strcmp(text_get(upgrade, "state"), "finished") != 0)
 		problem_note(findings, PROBLEM_UPGRADE_UNFINISHED, "", "", "%s", text_get(upgrade, "summary"));
-	json_array_foreach(json_object_get(status, "warnings"), i, warning) {
-		const enum problem_kind kind = flag_get(warning, "unsafe") ? PROBLEM_SETTING_UNSAFE
-									   : PROBLEM_SETTING_INACTIVE;
-
+	json_array_foreach(json_object_get(status, "warnings"), i, warning)
 		if (*text_get(warning, "setting"))
-			problem_note(findings, kind, text_get(warning, "setting"), "", "%s", text_get(warning, "text"));
-	}
+			problem_note(findings, warning_classify(warning), text_get(warning, "setting"), "", "%s",
+				     text_get(warning, "text"));
 }
 
 void problem_cluster_examine(struct problem_set *findings, json_t *status)

@@ -56,9 +56,9 @@ enum {
 	X(UPGRADE_UNFINISHED, "upgrade-unfinished", "UpgradeUnfinished", WARNING, CLUSTER, 30, 0, \
 	  "An upgrade is not finished", \
 	  "Upgrade every node, then run porcupinectl upgrade finish.") \
-	X(DEFAULTS_MISSING, "defaults-missing", "DefaultsMissing", WARNING, SHARED, 0, 0, \
-	  "Recommended protections are off", \
-	  "Review them with porcupinectl upgrade defaults --dry-run. Adopt them, or set defaults to an earlier level.") \
+	X(SETTING_RETIRED, "setting-retired", "SettingRetired", WARNING, CLUSTER, 0, 0, \
+	  "A retired setting has a value that no longer applies", \
+	  "Check that the present behaviour suits the site, and remove the setting as porcupinectl cluster settings says.") \
 	X(SETTING_INACTIVE, "setting-inactive", "SettingInactive", WARNING, CLUSTER, 15, 0, \
 	  "A setting is not the same and active on all nodes", \
 	  "Follow the warning of porcupinectl cluster settings.") \

@@ -225,8 +225,8 @@ static bool results_read_name(struct message_text value, char name[NAME_MAX_LEN 
 	return len;
 }
 
-bool milter_field_has_results(const struct message_field *field, bool (*is_ours)(const char *name, void *arg),
-			      void *arg)
+static bool milter_field_has_results(const struct message_field *field, bool (*is_ours)(const char *name, void *arg),
+				     void *arg)
 {
 	char name[NAME_MAX_LEN + 1];
 

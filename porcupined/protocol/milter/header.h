@@ -47,10 +47,7 @@ int milter_header_change(struct milter_header *header, uint32_t index, const cha
 /* Removes the sender's fields of that name. */
 void milter_header_remove_named(struct milter_header *header, const char *name);
 void milter_header_remove_strays(struct milter_header *header);
-/* Whether it is an Authentication-Results field whose authserv-id is_ours() accepts. */
-bool milter_field_has_results(const struct message_field *field, bool (*is_ours)(const char *name, void *arg),
-			      void *arg);
-/* Removes the sender's fields of that kind (RFC 8601 5). */
+/* Removes the sender's Authentication-Results fields whose authserv-id is_ours() accepts (RFC 8601 5). */
 void milter_header_remove_results(struct milter_header *header, bool (*is_ours)(const char *name, void *arg),
 				  void *arg);
 /* Whether a filter, not the sender, has set X-Spam or X-Spam-Flag to Yes. */

@@ -252,7 +252,7 @@ bool relay_message_next(struct relay *r)
 						      .orcpt = item->entry.orcpt };
 	}
 	mail->sender = first->entry.srs_sender ? first->entry.srs_sender : first->sender;
-	if (destination_replaces_author(r->rules, &first->entry, first->message.flags))
+	if (destination_replaces_author(&first->entry, first->message.flags))
 		envelope_author_replace(&envelope, &first->entry, r->rules->hostname);
 	mail->n = r->n;
 	/* The size after a conversion is unknown, and a server may cut off a message that exceeds the declared one. */

@@ -28,7 +28,6 @@ second_node_start() {
 			'store: { path = "/var/lib/second/store"; }; control: { path = "/run/second/control"; };' \
 			'tls: { certificate = "/var/lib/second/tls.crt"; key = "/var/lib/second/tls.key"; };' \
 			'imaps: { listen = "127.0.0.1:1993"; }; metrics: { listen = ""; };'
-		grep '^defaults = ' /etc/porcupine/porcupined.conf
 		for protocol in smtp lmtp submission submissions pop3 pop3s imap; do
 			echo "$protocol: { listen = []; };"
 		done

@@ -16,7 +16,7 @@ import subprocess
 from osnc import BIN, Failure
 from osnc.ports import port_allocate, ports_allocate
 from osnc.proc import process_is_stopped
-from osnc.settings import LEVEL, level_expand
+from osnc.settings import settings_adapt
 from osnc.wait import LIMIT, wait_for
 
 DOMAIN = "cluster.example"
@@ -25,7 +25,7 @@ SYSTEM_ROOTS = "/etc/ssl/certs/ca-certificates.crt"
 FRONT_REFUSAL = b"a front has exceeded its rights"
 LISTENERS = ("smtp", "lmtp", "submission", "pop3", "imap")
 DEVIATIONS = {
-	"auth.yescrypt_cost": 1, "tls_rsa.self_signed": False,  # they would take most of the tests' CPU time
+	"auth.yescrypt_cost": 1,  # it would take most of the tests' CPU time
 	"problems.check_domains": False,  # the tests' domains are not in DNS
 	"quota.warn_percent": 0,  # an account that a test has filled would get a message at any time within 5 s
 	"forward.owner_notice": False,  # the filters that a test sets up would add to the messages that it counts
@@ -301,7 +301,7 @@ class Node(Daemon):
 		self.address = f"{self.host}:{ports['cluster']}"
 		self.written = None
 		self.settings = {
-			"defaults": LEVEL, **DEVIATIONS, "user": "", "hostname": f"{name}.{DOMAIN}",
+			**DEVIATIONS, "user": "", "hostname": f"{name}.{DOMAIN}",
 			"store.path": self.store, "control.path": self.control, "tls.certificate": "", "tls.key": "",
 			"metrics.listen": f"127.0.0.1:{ports['metrics']}", "cluster.listen": self.address, "cluster.name": name,
 			**{f"{listener}.listen": [f"127.0.0.1:{ports[listener]}"] for listener in LISTENERS},
@@ -326,7 +326,7 @@ class Node(Daemon):
 	def settings_write(self):
 		"""Leaves the file alone while the settings are unchanged, so that a test can edit it."""
 		is_this_build = os.path.dirname(self.program) == BIN
-		text = settings_format(self.settings if is_this_build else level_expand(self.settings, self.program, DEVIATIONS))
+		text = settings_format(self.settings if is_this_build else settings_adapt(self.settings, self.program, DEVIATIONS))
 		if text != self.written:
 			with open(self.config, "w", encoding="utf-8") as file:
 				file.write(text)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The level of defaults that a new site has, and the values that a daemon derives from its settings."""
+"""The values that a daemon derives from its settings."""
 import json
 import os
 import pathlib
@@ -10,7 +10,6 @@ from osnc import BIN, TOP
 from osnc.release import release_of
 
 SHIPPED_FILE = pathlib.Path(TOP, "porcupined/daemon/porcupined.conf")
-LEVEL = re.search(r'^defaults = "(.*)";', SHIPPED_FILE.read_text(), re.M)[1]
 DEFAULT_MAILBOXES = ("Archive", "Drafts", "Junk", "Sent", "Trash")
 ONLY_INBOX = {"imap.default_mailboxes": []}  # for a test that builds and compares a tree of its own
 
@@ -29,20 +28,24 @@ def settings_dump(program, *assignments, config=os.devnull):
 	return values
 
 
-def level_expand(settings, program, optional):
-	"""Adapts the level to a porcupined of an earlier release, which gets its own newest level instead of a later one.
+def settings_adapt(settings, program, optional):
+	"""Gives a porcupined of an earlier release its recommended values, as far as the settings do not name others.
 
-	A release without levels gets those of the level's values that it knows.
-	The settings named in 'optional' are also left out if the program lacks them.
+	A release with levels of defaults gets its newest one. Any other gets this build's defaults of the settings that it
+	knows. The settings named in 'optional' are left out if the program lacks them.
 	"""
 	known = settings_dump(program)
 	settings = {name: value for name, value in settings.items() if name in known or name not in optional}
-	if not settings.get("defaults"):
-		return settings
 	if "defaults" in known:
-		levels = settings["defaults"], release_of(program).rpartition(".")[0]
-		return {**settings, "defaults": min(levels, key=lambda level: [int(part) for part in level.split(".")])}
-	level = settings_dump(os.path.join(BIN, "porcupined"), f"defaults={settings['defaults']}")
-	values = {name: json.loads(level[name]) for name in known if level[name] != known[name]}
-	explicit = {name: value for name, value in settings.items() if value is not None}
-	return {**values, **explicit, "defaults": None}
+		return {"defaults": release_of(program).rpartition(".")[0], **settings}
+	ours = settings_dump(os.path.join(BIN, "porcupined"))
+	values = {name: json.loads(ours[name]) for name in known if ours.get(name, known[name]) != known[name]}
+	return {**values, **{name: value for name, value in settings.items() if value is not None}}
+
+
+def features_off(program):
+	"""The settings with which that porcupined does no more for a message than release 0.1.0 did, for a comparison."""
+	recorded = json.loads(pathlib.Path(TOP, "tests/compat/fixtures/0.6.0/shipped/values.json").read_text())["porcupined"]
+	known = settings_dump(program)
+	return {name: json.loads(value) for name, value in recorded["empty"].items()
+		if name in known and name in recorded["0.6.0"] and not re.search(r"^defaults$|listen$|\.path$", name)}

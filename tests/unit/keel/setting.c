@@ -8,8 +8,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/lib/keel/retired.h"
-
 /* Linked with --wrap: the product's own allocations may be made to fail, libconfig's are not touched. */
 void *__real_calloc(size_t n, size_t size);
 void *__wrap_calloc(size_t n, size_t size);
@@ -57,7 +55,6 @@ struct values {
 	char **names;
 	int level;
 	uint64_t deep;
-	struct keel_retired_use retired;
 };
 
 static const char *const levels[] = { "error", "warning", "info", NULL };
@@ -526,47 +523,6 @@ START_TEST(out_of_memory_everywhere)
 	keel_settings_free(&table, &v);
 }
 
-static const struct keel_retired retired_rows[] = {
-	{ .name = "gone.check", .value = "true", .sentence = "It always checks." },
-	{ .name = "edition", .value = "0.6", .sentence = "There is one." },
-};
-
-static const struct {
-	const char *file, *assignment;
-	uint32_t named, overruled;
-} retired_cases[] = {
-	{ .file = "" },
-	{ .file = "gone: { check = true; };", .named = 1 },
-	{ .file = "gone.check = false; edition = \"0.6\";", .named = 3, .overruled = 1 },
-	{ .file = "edition = 0.6;", .named = 2, .overruled = 2 },
-	{ .file = "edition = \"\";", .assignment = "edition=0.6", .named = 2 },
-	{ .file = "", .assignment = "gone.check=false", .named = 1, .overruled = 1 },
-};
-
-START_TEST(retired_names_are_noted)
-{
-	struct keel_settings with = table;
-	struct keel_buffer text = { 0 };
-	struct values copy = { 0 };
-	const char *file = retired_cases[_i].file;
-
-	with.retired = retired_rows;
-	with.n_retired = sizeof(retired_rows) / sizeof(retired_rows[0]);
-	with.offset_retired = offsetof(struct values, retired);
-	ck_assert_int_eq(keel_settings_load_text(&with, "f.conf", "gone.other = 1;", 15, &v, NULL), -EINVAL);
-	ck_assert_int_eq(keel_settings_load_text(&with, "f.conf", file, strlen(file), &v, NULL), 0);
-	if (retired_cases[_i].assignment)
-		ck_assert_int_eq(keel_settings_set(&with, &v, retired_cases[_i].assignment, NULL), 0);
-	ck_assert_int_eq(keel_settings_copy(&with, &copy, &v), 0);
-	ck_assert_uint_eq(copy.retired.named, retired_cases[_i].named);
-	ck_assert_uint_eq(copy.retired.overruled, retired_cases[_i].overruled);
-	ck_assert(keel_retired_describe(&with, &copy, &text) == !!copy.retired.overruled);
-	ck_assert(!!strstr(keel_buffer_text(&text), "It always checks.") == (copy.retired.overruled & 1));
-	keel_buffer_free(&text);
-	keel_settings_free(&with, &copy);
-	keel_settings_free(&with, &v);
-}
-
 int main(void)
 {
 	Suite *suite = suite_create("keel_setting");
@@ -583,7 +539,6 @@ int main(void)
 	tcase_add_loop_test(tc, mistake_is_named_with_its_line, 0, sizeof(mistakes) / sizeof(mistakes[0]));
 	tcase_add_loop_test(tc, as_people_write_it, 0, 4);
 	tcase_add_test(tc, utf16_is_converted);
-	tcase_add_loop_test(tc, retired_names_are_noted, 0, sizeof(retired_cases) / sizeof(retired_cases[0]));
 	tcase_add_test(tc, nul_octet);
 	tcase_add_test(tc, files);
 	tcase_add_loop_test(tc, an_assignment, 0, sizeof(assignments) / sizeof(assignments[0]));

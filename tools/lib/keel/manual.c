@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/defaults.h"
 
 #define SETTINGS_BEFORE "settings before "
 
@@ -28,11 +27,6 @@ static void text_print(const char *text)
 	putchar('\n');
 }
 
-static const char *value_describe(const char *value)
-{
-	return value && *value ? value : "empty";
-}
-
 static void setting_print(const struct keel_manual *manual, const struct keel_setting *row)
 {
 	const char *mark = manual->setting_mark ? manual->setting_mark(row) : NULL;
@@ -42,12 +36,7 @@ static void setting_print(const struct keel_manual *manual, const struct keel_se
 		printf(" Pq %s", mark);
 	putchar('\n');
 	text_print(row->help);
-	fputs("Default: ", stdout);
-	for (int level = KEEL_LEVEL_NEWEST; level > KEEL_LEVEL_NONE; level--)
-		if (row->since[level])
-			printf("%s from level %s, otherwise ", value_describe(row->since[level]),
-			       keel_level_names[level]);
-	printf("%s.\n", value_describe(row->default_value));
+	printf("Default: %s.\n", row->default_value && *row->default_value ? row->default_value : "empty");
 	if (row->restart)
 		puts("A change takes effect at the next start.");
 }

@@ -20,7 +20,6 @@
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/option.h"
-#include "tools/lib/keel/retired.h"
 #include "tools/lib/keel/secret.h"
 #include "tools/lib/keel/service_check.h"
 #include "tools/lib/keel/service_last_good.h"
@@ -186,14 +185,6 @@ static void apply_level(const struct keel_service *service)
 				   (const int *)((const char *)service->settings + face->offset_level));
 }
 
-static void service_log_retired(const struct keel_service *service)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-
-	if (keel_retired_describe(&service->face->settings, service->settings, &text))
-		keel_log(KEEL_LOG_WARNING, "retired settings are ignored", "why", keel_buffer_text(&text), NULL);
-}
-
 static void raise_descriptors(void)
 {
 	struct rlimit limit;
@@ -248,7 +239,7 @@ int keel_service_reload(struct keel_service *service, struct keel_buffer *names,
 	}
 	service->settings = settings;
 	apply_level(service);
-	service_log_retired(service);
+	keel_service_log_retired(face, service->settings);
 	if (!service->first_settings)
 		service->first_settings = keel_take(old);
 	keel_settings_need_restart(&face->settings, service->first_settings, settings, names);
@@ -448,7 +439,7 @@ static int run(struct keel_service *service)
 	int ret, status = 1;
 
 	apply_level(service);
-	service_log_retired(service);
+	keel_service_log_retired(face, service->settings);
 	ret = keel_service_prepare_user(face, service->settings, &who, &error);
 	if (ret) {
 		keel_log(KEEL_LOG_ERROR, "cannot start", "step", "user", "why", keel_buffer_text(&error), NULL);
@@ -497,29 +488,11 @@ static int write_out(struct keel_buffer *text)
 	return !text->failed && words && fputs(words, stdout) >= 0 && fflush(stdout) == 0 ? 0 : 1;
 }
 
-static void service_print_retired(const struct keel_service *service)
-{
-	const struct keel_settings *table = &service->face->settings;
-
-	for (size_t i = 0; i < table->n_retired; i++) {
-		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-		const struct keel_retired *row = &table->retired[i];
-
-		if (keel_retired_is_overruled(table, service->settings, row)) {
-			keel_retired_explain(row, &text);
-			fprintf(stderr, "%s: warning: %s\n", service->face->name, keel_buffer_text(&text) ?: row->name);
-		} else if (keel_retired_is_named(table, service->settings, row)) {
-			fprintf(stderr, "%s: the setting %s is retired, and its line can be removed\n",
-				service->face->name, row->name);
-		}
-	}
-}
-
 static int service_run_check(const struct keel_service *service, struct keel_buffer *text)
 {
 	const struct keel_service_face *face = service->face;
 
-	service_print_retired(service);
+	keel_service_print_retired(face, service->settings);
 	if (keel_service_check(face, service->settings, text)) {
 		fprintf(stderr, "%s: %s\n", face->name, keel_buffer_text(text));
 		return EX_CONFIG;

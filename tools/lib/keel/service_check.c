@@ -3,9 +3,13 @@
 
 #include <errno.h>
 #include <pwd.h>
+#include <stdio.h>
 #include <unistd.h>
 
+#include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 #include "tools/lib/keel/preflight.h"
+#include "tools/lib/keel/retired.h"
 #include "tools/lib/keel/secret.h"
 
 /* Returns NULL for a daemon that always runs as root. */
@@ -94,4 +98,31 @@ int keel_service_copy_keys(const struct keel_service_face *face, const void *set
 	const char *paths[KEEL_SECRETS_MAX];
 
 	return keel_secret_copy(paths, secrets_list(face, settings, paths), error);
+}
+
+void keel_service_log_retired(const struct keel_service_face *face, const void *settings)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+
+	if (keel_retired_describe(&face->settings, settings, &text))
+		keel_log(KEEL_LOG_WARNING, "retired settings are ignored", "why", keel_buffer_text(&text), NULL);
+}
+
+void keel_service_print_retired(const struct keel_service_face *face, const void *settings)
+{
+	const struct keel_settings *table = &face->settings;
+
+	for (size_t i = 0; i < table->n_retired; i++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+		const struct keel_retired *row = &table->retired[i];
+
+		if (keel_retired_is_overruled(table, settings, row)) {
+			keel_retired_explain(row, &text);
+			fprintf(stderr, "%s: warning: %s\n", face->name, keel_buffer_text(&text) ?: row->name);
+		} else if (keel_retired_is_named(table, settings, row)) {
+			fprintf(stderr,
+				"%s: the setting %s is retired; remove its line unless you may return to the previous release\n",
+				face->name, row->name);
+		}
+	}
 }

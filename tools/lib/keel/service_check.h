@@ -13,5 +13,9 @@ int keel_service_prepare_user(const struct keel_service_face *face, const void *
 int keel_service_check(const struct keel_service_face *face, const void *settings, struct keel_buffer *error);
 /* keel_secret_copy() for the daemon's secret files. */
 int keel_service_copy_keys(const struct keel_service_face *face, const void *settings, struct keel_buffer *error);
+/* Logs the retired settings whose value is overruled. */
+void keel_service_log_retired(const struct keel_service_face *face, const void *settings);
+/* For --check: prints those to standard error, and also the ones that agree. */
+void keel_service_print_retired(const struct keel_service_face *face, const void *settings);
 
 #endif

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/defaults.h"
 #include "tools/lib/keel/retired.h"
 #include "tools/lib/keel/setting_row.h"
 #include "tools/lib/keel/size.h"
@@ -346,7 +345,6 @@ int keel_settings_set(const struct keel_settings *table, void *settings, const c
 {
 	const size_t len = strcspn(assignment, "=");
 	const struct keel_setting *row = keel_setting_find(table, assignment, len);
-	int ret;
 
 	if (!assignment[len]) {
 		keel_setting_say(error, "%s: must be NAME=VALUE", assignment);
@@ -366,11 +364,7 @@ int keel_settings_set(const struct keel_settings *table, void *settings, const c
 			keel_setting_guess(table, name, error);
 		return -EINVAL;
 	}
-	ret = keel_setting_take_text(row, settings, assignment + len + 1, error);
-	if (ret)
-		return ret;
-	keel_defaults_mark_explicit(table, settings, row);
-	return keel_defaults_apply(table, settings);
+	return keel_setting_take_text(row, settings, assignment + len + 1, error);
 }
 
 static void put_string(struct keel_buffer *out, const char *text)
@@ -487,15 +481,10 @@ int keel_setting_copy(const struct keel_setting *row, void *to, const void *from
 
 int keel_settings_copy(const struct keel_settings *table, void *to, const void *from)
 {
-	const struct keel_setting *defaults = table->defaults_row;
-
 	for (size_t i = 0; i < table->n; i++)
 		if (keel_setting_copy(&table->rows[i], to, from))
 			return -ENOMEM;
 	keel_retired_copy(table, to, from);
-	if (defaults)
-		memcpy(keel_setting_field(defaults, to), keel_setting_field(defaults, from),
-		       sizeof(struct keel_defaults));
 	return 0;
 }
 

@@ -23,27 +23,6 @@ enum keel_setting_type {
 	KEEL_SETTING_CHOICE,  /* int: index into choices */
 };
 
-/* The releases whose recommended values a site can select; see defaults.h. */
-enum keel_level {
-	KEEL_LEVEL_NONE,
-	KEEL_LEVEL_0_1,
-	KEEL_LEVEL_0_2,
-	KEEL_LEVEL_0_3,
-	KEEL_LEVEL_0_4,
-	KEEL_LEVEL_0_5,
-	KEEL_LEVEL_0_6,
-	KEEL_LEVEL_COUNT,
-	KEEL_LEVEL_NEWEST = KEEL_LEVEL_COUNT - 1,
-};
-
-#define KEEL_SETTINGS_MAX 384 /* rows of a table with levels */
-
-/* The field of the CHOICE row "defaults". */
-struct keel_defaults {
-	int level;                           /* enum keel_level */
-	bool is_explicit[KEEL_SETTINGS_MAX]; /* by row */
-};
-
 struct keel_setting {
 	const char *name; /* "smtp.listen": a dot opens a libconfig group */
 	enum keel_setting_type type;
@@ -54,16 +33,13 @@ struct keel_setting {
 	bool restart;               /* a change takes effect at restart only */
 	const char *help;           /* one sentence; the manual has the same words */
 	unsigned flags;             /* defined by the daemon */
-	/* The default from that level on, or NULL. Such a row spells its defaults as keel_setting_format() does. */
-	const char *since[KEEL_LEVEL_COUNT];
 };
 
 struct keel_settings {
 	const struct keel_setting *rows;
 	size_t n;
-	size_t size;                             /* of the struct the rows fill */
-	const struct keel_setting *defaults_row; /* NULL if the table has no levels */
-	const struct keel_retired *retired;      /* see retired.h */
+	size_t size;                        /* of the struct the rows fill */
+	const struct keel_retired *retired; /* see retired.h */
 	size_t n_retired;
 	size_t offset_retired; /* of a struct keel_retired_use, if there are retired rows */
 };

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/defaults.h"
 #include "tools/lib/keel/disk.h"
 #include "tools/lib/keel/number.h"
 #include "tools/lib/keel/retired.h"
@@ -314,7 +313,6 @@ static int walk_group(const config_setting_t *group, struct keel_buffer *path, c
 			ret = row_claim(row, w);
 			if (!ret)
 				ret = take_node(row, node, w);
-			keel_defaults_mark_explicit(w->table, w->out, row);
 		} else {
 			keel_setting_say(w->error, is_group ? "is a group: { NAME = VALUE; }" : "unknown setting");
 			if (!is_group)
@@ -385,8 +383,6 @@ int keel_settings_load_text(const struct keel_settings *table, const char *name,
 		return ret;
 	}
 	ret = load_text(table, name, text, len, out, error);
-	if (!ret)
-		ret = keel_defaults_apply(table, out);
 	if (ret)
 		keel_settings_free(table, out);
 	return ret;

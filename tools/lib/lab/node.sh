@@ -66,7 +66,6 @@ settings_print() {
 	directory=$(node_directory "$1")
 	cat <<-END
 	# Written by tools/lab up; see porcupined.conf(5).
-	$(grep '^defaults = ' "$top/porcupined/daemon/porcupined.conf")
 	# The lab's domains are not in DNS.
 	problems.check_domains = false;
 	hostname = "$(node_hostname "$1")";

@@ -214,14 +214,14 @@ static void login_confirmed(struct user_confirmation *login)
 }
 
 /* The targets of lists and scripts have limits of their own. */
-static uint64_t envelope_count_outside(const struct envelope *envelope, bool with_aliases)
+static uint64_t envelope_count_outside(const struct envelope *envelope)
 {
 	size_t n;
 	const struct envelope_target *targets = envelope_targets(envelope, &n);
 	uint64_t count = 0;
 
 	for (size_t i = 0; i < n; i++)
-		if (targets[i].kind == ENVELOPE_REMOTE || (with_aliases && targets[i].kind == ENVELOPE_FORWARD))
+		if (targets[i].kind == ENVELOPE_REMOTE || targets[i].kind == ENVELOPE_FORWARD)
 			count += !targets[i].repeated;
 	return count;
 }
@@ -242,7 +242,7 @@ bool sending_admit(struct incoming *in)
 		.in = in,
 		/* Not the session's rules: a thief must not keep a limit that the operator has lowered. */
 		.limit = loop->rules->sending_limit,
-		.recipients = envelope_count_outside(&in->envelope, loop->rules->settings.count_alias_targets),
+		.recipients = envelope_count_outside(&in->envelope),
 		.account = in->submission->login.account,
 		.login.done = login_confirmed,
 	};

@@ -45,11 +45,10 @@ static int header_replace(const struct signer *signer, size_t replaced, const st
  */
 static int resender_verify(const struct signer *signer, const struct keel_buffer *header)
 {
-	const struct rules *rules = signer->in->c->rules;
 	struct dkim_author author, resender;
 	struct mail_resolve found = { .local = false };
 
-	if (!rules->settings.allow_resent || !dkim_resender_find(header->data, header->len, &resender))
+	if (!dkim_resender_find(header->data, header->len, &resender))
 		return 0;
 	if (dkim_author_find(header->data, header->len, &author) || address_domain(author.domain, found.address))
 		return 0;

@@ -39,7 +39,7 @@ bool scoring_is_active(const struct verification *verification)
 static bool target_is_served(const struct junk_model *model, const struct incoming *in,
 			     const struct envelope_target *target)
 {
-	const bool is_forwarded = target->kind == ENVELOPE_FORWARD && in->c->rules->settings.forward_same_verdict;
+	const bool is_forwarded = target->kind == ENVELOPE_FORWARD;
 	const char *at = strrchr(envelope_text(&in->envelope, is_forwarded ? target->recipient : target->address), '@');
 	char domain[256];
 

@@ -68,19 +68,11 @@ bool verification_prepare(struct incoming *in)
 void verification_filtered(struct incoming *in, const struct milter_header *header)
 {
 	struct verification *verification = in->verification;
-	struct message_field field;
 
 	if (!verification)
 		return;
 	verification->is_filtered = true;
 	verification->has_milter_score = milter_header_is_scored(header);
-	for (size_t i = 0; i < milter_header_count(header); i++) {
-		if (milter_header_get(header, i, &field) != MILTER_ORIGIN_FILTER ||
-		    !milter_field_has_results(&field, incoming_host_is_ours, in))
-			continue;
-		keel_buffer_append(&verification->results, field.value.at, field.value.len);
-		keel_buffer_putc(&verification->results, ';');
-	}
 }
 
 void verification_keep_body(struct incoming *in)
@@ -99,7 +91,6 @@ void verification_free(struct verification **at)
 		return;
 	json_decref(verification->round.answers);
 	mail_body_close(&verification->received);
-	keel_buffer_free(&verification->results);
 	keel_buffer_free(&verification->sender);
 	milter_header_free(&verification->header);
 	free(verification);
@@ -119,8 +110,6 @@ static void verdict_trace(const struct verification *verification, const char *a
 	scoring_describe(verification, &text);
 	if (verification->source == VERIFICATION_OWN)
 		origin_results_write(&verification->origin, "; ", &text);
-	else if (verification->source == VERIFICATION_ADOPTED)
-		keel_buffer_puts(&text, "; by a milter's results");
 	if (keel_buffer_text(&text))
 		smtp_trace_recipients(verification->in, "verified", keel_buffer_text(&text));
 }
@@ -169,7 +158,7 @@ static void reports_limit(const struct verification *verification)
 {
 	struct incoming *in = verification->in;
 
-	if (!in->c->rules->settings.forward_report_failures || !verification_is_enforced(verification))
+	if (!verification_is_enforced(verification))
 		return;
 	if (verification->origin.spf.result == SPF_FAIL)
 		envelope_forgo_reports(&in->envelope);

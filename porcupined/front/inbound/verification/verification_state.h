@@ -10,7 +10,6 @@
 enum verification_source {
 	VERIFICATION_UNREAD,
 	VERIFICATION_OWN,
-	VERIFICATION_ADOPTED,  /* a filter has done the work */
 	VERIFICATION_NEEDLESS, /* verify.mode is off, and the message bears no name that the site vouches for */
 };
 
@@ -25,9 +24,8 @@ struct verification {
 
 	/* What the filters have left. */
 	bool is_filtered, has_milter_score;
-	struct mail_body received;  /* open if they have changed the message */
-	struct keel_buffer results; /* the value of their Authentication-Results */
-	struct keel_buffer sender;  /* as the client gave it */
+	struct mail_body received; /* open if they have changed the message */
+	struct keel_buffer sender; /* as the client gave it */
 
 	enum verification_source source;
 	struct milter_header header; /* as received, without results in the site's name */

@@ -77,44 +77,13 @@ static int sender_claims_local_role(const struct verification *verification)
 	return verification_domain_is_local(verification, origin->domain);
 }
 
-/* Returns 1 if the filters' results do, 0 or -errno. They know neither the site's domains nor its exemptions. */
-static int results_adopt(struct verification *verification, const uint8_t *header)
-{
-	const struct message_text value = { verification->results.data, verification->results.len };
-	const struct origin_author *author = verification->origin.authors;
-	int ret;
-
-	if (!verification->rules->trusts_milter || verification->via_gateway || !value.len)
-		return 0;
-	/* Sender lists need the proven domains, which a filter's results do not state reliably. */
-	if (verification->in->c->rules->settings.junk_senders && verification->rules->mode != VERIFY_OFF)
-		return 0;
-	if (sender_may_have_role(verification))
-		return 0;
-	if (!origin_results_adopt(&verification->origin, value,
-				  (struct message_text){ header, verification->header_len }))
-		return 0;
-	if (author->verdict.result == DMARC_FAIL)
-		return !verification->rules->exempt_forwarders.len;
-	if (author->verdict.result == DMARC_PASS)
-		return 1;
-	ret = verification_domain_is_local(verification, author->domain);
-	if (!ret && verification->may_leave)
-		ret = verification_may_vouch(verification);
-	return ret < 0 ? ret : !ret;
-}
-
-static int source_choose(struct verification *verification, const uint8_t *header)
+static int source_choose(struct verification *verification)
 {
 	int ret = verification->rules->mode == VERIFY_OFF ? verification_may_vouch(verification) : 1;
 
 	if (!ret)
 		ret = sender_claims_local_role(verification);
-	verification->source = VERIFICATION_NEEDLESS;
-	if (ret <= 0)
-		return ret;
-	ret = results_adopt(verification, header);
-	verification->source = ret ? VERIFICATION_ADOPTED : VERIFICATION_OWN;
+	verification->source = ret > 0 ? VERIFICATION_OWN : VERIFICATION_NEEDLESS;
 	return ret < 0 ? ret : 0;
 }
 
@@ -147,7 +116,7 @@ static int message_read(struct verification *verification)
 		verification->source = VERIFICATION_NEEDLESS;
 		return 0;
 	}
-	ret = source_choose(verification, start.data);
+	ret = source_choose(verification);
 	if (ret || verification->source != VERIFICATION_OWN)
 		return ret;
 	return signatures_read(verification, start.data);
@@ -256,8 +225,7 @@ static int message_judge(struct verification *verification)
 		verification->in->origin_flags |= QUEUE_FOREIGN_AUTHOR;
 	if (verification->rules->mode == VERIFY_OFF)
 		return 0;
-	if (verification->is_exempt ||
-	    (verification->rules->mode == VERIFY_RECORD && verification->source == VERIFICATION_OWN))
+	if (verification->is_exempt || verification->rules->mode == VERIFY_RECORD)
 		verification->in->origin_flags |= QUEUE_EXCUSED;
 	return 0;
 }

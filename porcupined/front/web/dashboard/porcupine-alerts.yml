@@ -70,12 +70,12 @@ groups:
         annotations:
           summary: "An upgrade is not finished."
           description: "Upgrade every node, then run porcupinectl upgrade finish. porcupinectl problems has the details."
-      - alert: PorcupineDefaultsMissing
-        expr: max by (job) (porcupined_problems{kind="defaults-missing"}) > 0
+      - alert: PorcupineSettingRetired
+        expr: max by (job) (porcupined_problems{kind="setting-retired"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Recommended protections are off."
-          description: "Review them with porcupinectl upgrade defaults --dry-run. Adopt them, or set defaults to an earlier level. porcupinectl problems has the details."
+          summary: "A retired setting has a value that no longer applies."
+          description: "Check that the present behaviour suits the site, and remove the setting as porcupinectl cluster settings says. porcupinectl problems has the details."
       - alert: PorcupineSettingInactive
         expr: max by (job) (porcupined_problems{kind="setting-inactive"}) > 0
         labels: {severity: warning}

@@ -66,8 +66,7 @@ void form_page_begin(struct visit *visit, const struct view_form *form)
 
 static bool proof_is_due(const struct visit *visit, const struct view_form *form, json_t *request)
 {
-	return visit->rules->settings.fresh_proof && !visit->principal.has_proof &&
-	       console_command_is_lasting(form->verb, request);
+	return !visit->principal.has_proof && console_command_is_lasting(form->verb, request);
 }
 
 static void proof_append(struct visit *visit)

@@ -13,7 +13,6 @@ import time
 from osnc import TOP
 from osnc.fault import disk, record, wire
 from osnc.fault.trial import BUILD, Failure
-from osnc.settings import LEVEL
 from osnc.node import Daemon, program_copy
 from osnc.ports import ports_allocate
 from osnc.wait import LIMIT, wait_for
@@ -25,7 +24,6 @@ PROGRAMS = (SERVER, LIAR)
 DOMAIN = "node.example"
 
 CONFIG = """
-defaults = "{level}";
 undelete.period = "1s"; # so that faults also meet the erasure of deleted mail, and compaction
 user = "";
 hostname = "mx.{domain}";
@@ -76,7 +74,7 @@ class Node(Daemon):
 		os.makedirs(self.history, exist_ok=True)
 		os.makedirs(self.store, mode=0o700, exist_ok=True)
 		with open(self.config, "w", encoding="ascii") as file:
-			file.write(CONFIG.format(level=LEVEL, domain=DOMAIN, store=self.store, control=self.control, compress=str(compress).lower(), reserve=reserve,
+			file.write(CONFIG.format(domain=DOMAIN, store=self.store, control=self.control, compress=str(compress).lower(), reserve=reserve,
 						 **self.at))
 		self.people = [{"address": f"user{n}@{DOMAIN}", "password": f"secret {n}"} for n in range(accounts)]
 		with open(self.accounts, "w", encoding="ascii") as file:

@@ -89,7 +89,7 @@ translator_start() {
 
 extension_start() {
 	local ports
-	printf -v ports 'tcp dst 192.0.2.0/28 port %s, ' 110 143 465 587 993 995 4190 9730
+	printf -v ports 'tcp dst 192.0.2.0/28 port %s, ' 110 143 443 465 587 993 995 4190
 	cat >>/etc/osnc/spined.conf <<-END
 	control.group = "spine";
 	tenant.traffic = [ "$tenant: ${ports%, }" ];
