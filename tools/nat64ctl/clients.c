@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/lib/keel/cleanup.h"
 #include "tools/nat64ctl/fib.h"
 #include "tools/nat64ctl/prefix.h"
 
@@ -30,18 +29,20 @@ static int clients_parse(const char *word, struct osnc_nat64_client *client, str
 int clients_put(struct nl_msg *message, const char *text, struct keel_buffer *error)
 {
 	struct osnc_nat64_client clients[OSNC_NAT64_CLIENTS_MAX];
-	KEEL_AUTO_FREE char *copy = strdup(text);
 	int count = 0;
 
-	if (!copy)
-		return -ENOMEM;
-	for (char *rest = copy; rest && *rest; count++) {
+	for (; *text; count++) {
+		const size_t length = strcspn(text, ",");
+		char word[2 * PREFIX_TEXT];
+
 		if (count == OSNC_NAT64_CLIENTS_MAX) {
 			keel_buffer_printf(error, "clients must be at most %d prefixes", OSNC_NAT64_CLIENTS_MAX);
 			return -EINVAL;
 		}
-		if (clients_parse(strsep(&rest, ","), &clients[count], error))
+		snprintf(word, sizeof(word), "%.*s", (int)length, text);
+		if (clients_parse(word, &clients[count], error))
 			return -EINVAL;
+		text += length + (text[length] == ',');
 	}
 	return nla_put(message, OSNC_NAT64_ATTR_CLIENTS, count * (int)sizeof(*clients), clients) ? -ENOMEM : 0;
 }

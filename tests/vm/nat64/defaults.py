@@ -147,12 +147,14 @@ def test_save_has_the_devices():
 # ---- the uplink ----
 
 STRANGER, GATEWAY = "2001:db8:f::2", "via 2001:db8:f::2 dev n4"
-DEVICE = f"version 2\n{PLAIN} hooks=0\npool4 lan 10.64.0.1\ndevice nat0 instance=lan\nroute nat0 {POOL6}/97\nroute nat0 {POOL6}128.0.0.0/97\n"
+UNROUTED_DEVICE = f"version 2\n{PLAIN} hooks=0\npool4 lan 10.64.0.1\ndevice nat0 instance=lan\n"
+DEVICE = f"{UNROUTED_DEVICE}route nat0 {POOL6}/97\nroute nat0 {POOL6}128.0.0.0/97\n"
 
 
 def uplink_up():
 	run("ip address replace 2001:db8:f::1/64 dev n4 nodad")
-	run("ip -batch -", f"address replace {STRANGER}/64 dev s4 nodad\nroute replace ::/0 via 2001:db8:f::1\n", namespace="server")
+	run("ip -batch -", f"address replace {STRANGER}/64 dev s4 nodad\nroute replace ::/0 via 2001:db8:f::1\n",
+	    namespace="server")
 
 
 def is_refused(prefix=POOL6):
@@ -169,8 +171,8 @@ def is_refused(prefix=POOL6):
 def test_closed_to_each_kind_of_uplink():
 	uplink_up()
 	start()
-	run("ip -batch -", f"nexthop add id 1 {GATEWAY}\nnexthop add id 2 via 2001:db8:2::2 dev wifi\nnexthop add id 3 group 2/1\n"
-	    "route add unreachable ::/0 table 9\n")
+	run("ip -batch -", f"nexthop add id 1 {GATEWAY}\nnexthop add id 2 via 2001:db8:2::2 dev wifi\n"
+	    "nexthop add id 3 group 2/1\nroute add unreachable ::/0 table 9\n")
 	assert not is_refused()
 	for route in (f"::/0 {GATEWAY}", f"::/0 {GATEWAY} table 77", f"::/0 from 2001:db8:1::/48 {GATEWAY}",
 		      f"2000::/3 {GATEWAY}", "::/0 nhid 3", f"::/0 nexthop via 2001:db8:2::2 nexthop {GATEWAY}"):
@@ -203,16 +205,18 @@ def test_clients():
 		assert not is_refused("fd00:64::")
 	finally:
 		run("ip route del ::/0")
-	for words, said in (("set lan clients=2001:db8:f::/4", "bits set beyond"), ("set lan clients=10.0.0.0/8", "not an IPv6"),
+	for words, said in (("set lan clients=2001:db8:f::/4", "bits set beyond"),
+			    ("set lan clients=10.0.0.0/8", "not an IPv6"),
 			    ("set lan clients=" + "::/0," * 33, "at most 32"), ("add other clients=::/0", "needs a stateful")):
 		assert said in run(f"nat64ctl instance {words}", status=1)
 
 
 def test_device_in_a_vrf():
 	"""The device sees the VRF as the input interface of both neighbours."""
-	restart(f"version 2\n{PLAIN} hooks=0\npool4 lan 10.64.0.1\ndevice nat0 instance=lan\n")
+	restart(UNROUTED_DEVICE)
 	rules(first="accept")
-	run("ip -batch -", f"link add blue up type vrf table 20\nlink set nat0 master blue\nroute add {POOL6}/96 dev nat0 vrf blue\n")
+	run("ip -batch -", "link add blue up type vrf table 20\nlink set nat0 master blue\n")
+	run(f"ip route add {POOL6}/96 dev nat0 vrf blue")
 	try:
 		for number in (7, 8):
 			run("ip -batch -", f"link add v{number} up master blue type veth peer name v{number} netns guest\n"

@@ -179,7 +179,8 @@ def test_pool_is_not_the_router():
 
 def test_forwarded_to_loopback():
 	"""A packet without the instance's mark follows the route to lo, and must not come back as the router's own."""
-	restart(SHIPPED.replace("mode=stateful", "mode=stateful mark=1 mark-mask=1") + f"bib lan udp {HOST6}#7000 {POOL4}#7000\n")
+	restart(SHIPPED.replace("mode=stateful", "mode=stateful mark=1 mark-mask=1")
+		+ f"bib lan udp {HOST6}#7000 {POOL4}#7000\n")
 	rules(first='iifname "wifi" oifname "n6" drop; accept', more=early('iifname != "wifi" mark set 1'))
 	with endpoint("client", HOST6, 7000) as served:
 		ask(host("", "guest"), endpoint("server", SERVER), SERVER)
