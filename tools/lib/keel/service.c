@@ -183,6 +183,7 @@ static void apply_level(const struct keel_service *service)
 	if (row_at(face, face->offset_level, KEEL_SETTING_CHOICE))
 		keel_log_set_level((enum keel_log_level) *
 				   (const int *)((const char *)service->settings + face->offset_level));
+	keel_service_log_retired(face, service->settings);
 }
 
 static void raise_descriptors(void)
@@ -239,7 +240,6 @@ int keel_service_reload(struct keel_service *service, struct keel_buffer *names,
 	}
 	service->settings = settings;
 	apply_level(service);
-	keel_service_log_retired(face, service->settings);
 	if (!service->first_settings)
 		service->first_settings = keel_take(old);
 	keel_settings_need_restart(&face->settings, service->first_settings, settings, names);
@@ -439,7 +439,6 @@ static int run(struct keel_service *service)
 	int ret, status = 1;
 
 	apply_level(service);
-	keel_service_log_retired(face, service->settings);
 	ret = keel_service_prepare_user(face, service->settings, &who, &error);
 	if (ret) {
 		keel_log(KEEL_LOG_ERROR, "cannot start", "step", "user", "why", keel_buffer_text(&error), NULL);
@@ -492,7 +491,6 @@ static int service_run_check(const struct keel_service *service, struct keel_buf
 {
 	const struct keel_service_face *face = service->face;
 
-	keel_service_print_retired(face, service->settings);
 	if (keel_service_check(face, service->settings, text)) {
 		fprintf(stderr, "%s: %s\n", face->name, keel_buffer_text(text));
 		return EX_CONFIG;

@@ -67,6 +67,25 @@ int keel_service_prepare_user(const struct keel_service_face *face, const void *
 	return ret;
 }
 
+static void retired_print(const struct keel_service_face *face, const void *settings)
+{
+	const struct keel_settings *table = &face->settings;
+
+	for (size_t i = 0; i < table->n_retired; i++) {
+		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
+		const struct keel_retired *row = &table->retired[i];
+
+		if (keel_retired_is_overruled(table, settings, row)) {
+			keel_retired_explain(row, &text);
+			fprintf(stderr, "%s: warning: %s\n", face->name, keel_buffer_text(&text) ?: row->name);
+		} else if (keel_retired_is_named(table, settings, row)) {
+			fprintf(stderr,
+				"%s: the setting %s is retired; remove its line unless you may return to the previous release\n",
+				face->name, row->name);
+		}
+	}
+}
+
 int keel_service_check(const struct keel_service_face *face, const void *settings, struct keel_buffer *error)
 {
 	const struct keel_preflight check = { .root = geteuid() == 0, .error = error };
@@ -77,6 +96,7 @@ int keel_service_check(const struct keel_service_face *face, const void *setting
 	const int user_ret = ret;
 	const size_t len = error->len;
 
+	retired_print(face, settings);
 	if (ret)
 		keel_buffer_printf(error, "\n%s: ", face->name);
 	ret = user_ret ? 0 : keel_service_user_become(&user);
@@ -106,23 +126,4 @@ void keel_service_log_retired(const struct keel_service_face *face, const void *
 
 	if (keel_retired_describe(&face->settings, settings, &text))
 		keel_log(KEEL_LOG_WARNING, "retired settings are ignored", "why", keel_buffer_text(&text), NULL);
-}
-
-void keel_service_print_retired(const struct keel_service_face *face, const void *settings)
-{
-	const struct keel_settings *table = &face->settings;
-
-	for (size_t i = 0; i < table->n_retired; i++) {
-		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-		const struct keel_retired *row = &table->retired[i];
-
-		if (keel_retired_is_overruled(table, settings, row)) {
-			keel_retired_explain(row, &text);
-			fprintf(stderr, "%s: warning: %s\n", face->name, keel_buffer_text(&text) ?: row->name);
-		} else if (keel_retired_is_named(table, settings, row)) {
-			fprintf(stderr,
-				"%s: the setting %s is retired; remove its line unless you may return to the previous release\n",
-				face->name, row->name);
-		}
-	}
 }

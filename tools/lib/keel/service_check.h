@@ -15,7 +15,5 @@ int keel_service_check(const struct keel_service_face *face, const void *setting
 int keel_service_copy_keys(const struct keel_service_face *face, const void *settings, struct keel_buffer *error);
 /* Logs the retired settings whose value is overruled. */
 void keel_service_log_retired(const struct keel_service_face *face, const void *settings);
-/* For --check: prints those to standard error, and also the ones that agree. */
-void keel_service_print_retired(const struct keel_service_face *face, const void *settings);
 
 #endif
