@@ -283,7 +283,7 @@ static bool identity_says(const char *line)
 	return strstr(text, line) != NULL;
 }
 
-/* An earlier program opens the store for as long as there is nothing that it does not know. */
+/* The feature gets its bit with its first record. The other bits are those of the previous release's formats. */
 START_TEST(features)
 {
 	struct store_message m;
@@ -293,7 +293,7 @@ START_TEST(features)
 	deliver("two\r\n");
 	fixture_expunge(&f, &a, 0);
 	m = message_at(&a.id, 0, 1);
-	ck_assert(identity_says("\nincompat 0\n"));
+	ck_assert(identity_says("\nincompat 700\n"));
 	if (_i == 0) {
 		ck_assert_int_eq(store_txn_flags(txn, &a, &m, STORE_SEEN), 0);
 	} else if (_i == 1) {
@@ -306,11 +306,11 @@ START_TEST(features)
 		ck_assert_int_eq(store_txn_mailbox(txn, &a, &box), 0);
 	}
 	ck_assert_int_eq(store_commit_wait(f.store, &txn), 0);
-	ck_assert(identity_says("\nincompat 1\n"));
+	ck_assert(identity_says("\nincompat 701\n"));
 	fixture_close(&f);
 	fixture_open(&f);
 	deliver("three\r\n");
-	ck_assert(identity_says("\ncompat 0\nro-compat 0\nincompat 1\n"));
+	ck_assert(identity_says("\ncompat 0\nro-compat 0\nincompat 701\n"));
 }
 END_TEST
 
