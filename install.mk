@@ -58,7 +58,7 @@ $(B)/etc/%.conf: $(B)/bin/% tools/settings-template.awk
 	$(Q)$< --config /dev/null $(addprefix --set ,$(SETTINGS)) --dump >$@.shipped
 	$(Q)awk -f tools/settings-template.awk $@.defaults $@.shipped >$@
 
-# $(call install_settings_file,FILE,DIRECTORY): the same for a daemon with levels of defaults, whose file is short.
+# $(call install_settings_file,FILE,DIRECTORY): the same for a daemon whose file is short, and not generated.
 define install_settings_file
 $(call install,$(B)/etc/$(notdir $(1)),$(SYSCONFDIR)/$(2),644)
 $(B)/etc/$(notdir $(1)): $(1)

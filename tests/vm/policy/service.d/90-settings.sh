@@ -62,7 +62,10 @@ part_run() {
 	: >$settings
 	policyd_run
 
-	restart_with 'last_good_policy = "";'
+	restart_with 'last_good_policy = ""; saved_policy = "";'
+	cp "$policy" /run/unsaved.policy
+	[[ $(policyctl load /run/unsaved.policy 2>&1) == *"a restart of policyd will activate $policy again"* ]] ||
+		fail 'no warning of a policy that is not saved'
 	[[ ! -e /var/lib/osnc/last-good.conf ]] || fail 'the copy outlives its setting'
 	policyd_stop
 	rm $settings
