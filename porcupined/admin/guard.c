@@ -5,17 +5,24 @@
 
 #include "porcupined/node/command/password_quality.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/node/hazard.h"
+#include "tools/lib/keel/cleanup.h"
 
 static const char *member_text(json_t *request, const char *name)
 {
 	return json_string_value(json_object_get(request, name));
 }
 
+static bool principal_is_token(const struct principal *principal)
+{
+	return !strchr(principal->name, '@');
+}
+
 static int proof_check(const struct admin *admin, const struct admin_verb *verb, json_t *request,
 		       struct keel_buffer *error)
 {
 	const struct principal *principal = admin->principal;
-	const bool is_token = !strchr(principal->name, '@');
+	const bool is_token = principal_is_token(principal);
 
 	if (is_token || principal->has_proof || !access_is_lasting(verb, request))
 		return 0;
@@ -47,12 +54,30 @@ static int name_check(const struct admin_verb *verb, json_t *request, struct kee
 	return admin_say(error, -EINVAL, "'%s' is not one address without spaces, such as name@example.org", text);
 }
 
+/* The API has no units, and a program that sends MiB would stop the account's mail. The console's forms have units. */
+static int sizes_check(json_t *request, struct keel_buffer *error)
+{
+	static const char *const names[] = { "quota", "storage" };
+
+	for (size_t i = 0; i < KEEL_COUNT(names); i++) {
+		const json_int_t bytes = json_integer_value(json_object_get(request, names[i]));
+
+		if (hazard_quota_is_tiny((uint64_t)bytes))
+			return admin_say(error, -EINVAL,
+					 "\"%s\" is a number of bytes, and %lld is below the minimum of 1 MiB",
+					 names[i], bytes);
+	}
+	return 0;
+}
+
 static int strict_check(const struct admin *admin, const struct admin_verb *verb, json_t *request,
 			struct keel_buffer *error)
 {
 	const bool is_unlimited = json_integer_value(json_object_get(request, "quota")) == MAIL_QUOTA_UNLIMITED;
-	int ret = 0;
+	int ret = principal_is_token(admin->principal) ? sizes_check(request, error) : 0;
 
+	if (ret)
+		return ret;
 	if (is_unlimited && *admin->principal->domains)
 		return admin_say(error, -EACCES, "an unlimited quota needs a role for the whole site");
 	if (verb->access & ACCESS_NAMES)

@@ -10,14 +10,27 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "tools/lib/keel/size.h"
+
 /* Any quota up to 1 GiB that was meant in KiB is below this. */
 #define HAZARD_QUOTA_MIN (UINT64_C(1) << 20)
 #define HAZARD_QUOTA_FORMAT "a quota of %" PRIu64 " bytes is too small for ordinary mail: check its unit"
+#define HAZARD_QUOTA_UNIT_FORMAT "%s would mean bytes; add a unit, as in 500M or 2G"
 
 /* 0 stands for the default, or for no limit. */
 static inline bool hazard_quota_is_tiny(uint64_t bytes)
 {
 	return bytes && bytes < HAZARD_QUOTA_MIN;
+}
+
+/* A bare number below the minimum was almost certainly meant in a larger unit, and is refused. */
+static inline bool hazard_quota_lacks_unit(const char *text)
+{
+	uint64_t bytes;
+
+	if (!keel_size_parse(text, KEEL_SIZE_NO_UNIT, &bytes))
+		return false;
+	return !keel_size_parse(text, 'B', &bytes) && hazard_quota_is_tiny(bytes);
 }
 
 /*

@@ -26,7 +26,7 @@ ROUTES = [
 	("user.search", READER, DOMAIN),
 	("history", READER, USER),
 	("history", READER, DOMAIN),
-	("quota.set", TENANT, USER | {"quota": 1000000}),
+	("quota.set", TENANT, USER | {"quota": 10000000}),
 	("user.limit", ROOT, USER | {"per_hour": 10}),
 	("user.grant", TENANT, USER | {"from": ["@DOMAIN"]}),
 	("user.revoke", TENANT, USER | {"from": ["@DOMAIN"]}),

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "porcupined/mail/queue/limit.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/number.h"
 #include "tools/porcupinectl/command.h"
 
@@ -53,6 +54,8 @@ int storage_read(json_t *request, const char *member, const char *text, struct k
 {
 	uint64_t bytes;
 
+	if (hazard_quota_lacks_unit(text))
+		return usage_fail(error, HAZARD_QUOTA_UNIT_FORMAT, text);
 	if (quota_parse(text, &bytes) || !bytes)
 		return usage_fail(error, "'%s' is not a size: use one such as 500G, or unlimited", text);
 	if (bytes == INT64_MAX)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "porcupined/mail/mail.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/size.h"
 #include "tools/porcupinectl/command.h"
 
@@ -24,6 +25,8 @@ int quota_read(json_t *request, const char *member, const char *text, struct kee
 {
 	uint64_t bytes;
 
+	if (hazard_quota_lacks_unit(text))
+		return usage_fail(error, HAZARD_QUOTA_UNIT_FORMAT, text);
 	if (quota_parse(text, &bytes))
 		return usage_fail(error, "'%s' is not a size: use one such as 500M or 1.5G, unlimited or default",
 				  text);

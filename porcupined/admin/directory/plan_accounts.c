@@ -30,6 +30,11 @@ static uint64_t quota_parse(struct plan *plan, const struct party *user)
 
 	if (!text)
 		return 0;
+	if (hazard_quota_lacks_unit(text)) {
+		plan_skip(plan, user->address,
+			  plan_text(plan, "%s: the quota " HAZARD_QUOTA_UNIT_FORMAT, user->entry->dn, text));
+		return 0;
+	}
 	if (!keel_size_parse(text, 'B', &bytes))
 		return bytes ? bytes : MAIL_QUOTA_UNLIMITED;
 	plan_skip(plan, user->address,

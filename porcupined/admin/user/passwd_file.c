@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "porcupined/mail/mail.h"
+#include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/size.h"
 
@@ -55,6 +56,8 @@ static const char *extra_parse(char *value, struct passwd_line *out, struct keel
 		valid = quota_rule_parse(value, out, &kept);
 		kept &= out->quota != 0;
 	} else if (value && !strcmp(name, "userdb_quota_storage_size")) {
+		if (hazard_quota_lacks_unit(value))
+			return "a quota below 1 MiB needs a unit, as in 500M or 2G";
 		valid = !strcmp(value, "unlimited") || !keel_size_parse(value, 'B', &out->quota);
 		if (!out->quota)
 			out->quota = MAIL_QUOTA_UNLIMITED;

@@ -226,10 +226,15 @@ static int unit_check(const struct keel_setting *row, const char *value, struct 
 {
 	const bool has_units = row->type == KEEL_SETTING_SECONDS || row->type == KEEL_SETTING_SIZE;
 	uint64_t number;
+	bool lacks_unit;
 
 	if (!has_units || !strpbrk(row->default_value, "hdMG"))
 		return 0;
-	if (keel_number_parse(value, KEEL_DECIMAL, BARE_NUMBER_SUSPECT_MAX, &number) || !number)
+	if (!strcmp(row->name, "quota.default"))
+		lacks_unit = hazard_quota_lacks_unit(value);
+	else
+		lacks_unit = !keel_number_parse(value, KEEL_DECIMAL, BARE_NUMBER_SUSPECT_MAX, &number) && number;
+	if (!lacks_unit)
 		return 0;
 	keel_buffer_printf(error, "%s would mean %s; add a unit, as in the default %s", value,
 			   row->type == KEEL_SETTING_SIZE ? "bytes" : "seconds", row->default_value);
