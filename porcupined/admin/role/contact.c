@@ -26,11 +26,12 @@ struct search {
 	struct mail *mail;
 	const struct rules *rules;
 	struct mail_resolve *request;
-	const char *domain;       /* of the request's address */
-	bool is_partial;          /* a candidate in an unavailable shard is skipped */
-	bool is_final;            /* no further candidate may stand in */
-	bool is_for_site;         /* the search has come to the site's postmaster */
-	json_t *holders;          /* of roles; NULL until they are needed */
+	const char *domain; /* of the request's address */
+	bool is_partial;    /* a candidate in an unavailable shard is skipped */
+	bool is_final;      /* no further candidate may stand in */
+	bool is_for_site;   /* the search has come to the site's postmaster */
+	json_t *holders;    /* of roles; NULL until they are needed */
+	bool has_all_holders;
 	struct mail_targets read; /* of the candidates that have a reader */
 	struct mail_targets kept; /* of the first candidate that has targets, but no reader */
 };
@@ -110,15 +111,32 @@ static int search_try_setting(struct search *search, bool is_keeper)
 	return ret ? ret : search_try(search, address, is_keeper);
 }
 
+static int search_load_holders(struct search *search)
+{
+	if (search->holders)
+		return 0;
+	search->holders = json_array();
+	return role_holders_survey(search->mail, search->is_partial, search->holders, &search->has_all_holders);
+}
+
+/* A customer controls every address of its domain, so the site's mail must go to none of them. Returns 1, 0 or -errno. */
+static int search_has_customer(struct search *search, const char *domain)
+{
+	const int ret = search_load_holders(search);
+
+	if (ret)
+		return ret;
+	/* A holder whom a partial search has missed may be the customer. */
+	if (!search->has_all_holders)
+		return -EAGAIN;
+	return role_domain_is_delegated(search->mail, search->holders, domain);
+}
+
 static int search_try_administrators(struct search *search, const char *domain)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer addresses = { 0 };
-	int ret = 0;
+	int ret = search_load_holders(search);
 
-	if (!search->holders) {
-		search->holders = json_array();
-		ret = role_holders_list(search->mail, search->is_partial, search->holders);
-	}
 	if (!ret)
 		ret = administrators_select(search->mail, search->holders, domain, &addresses);
 	for (size_t at = 0; !ret && at < addresses.len; at += strlen((const char *)addresses.data + at) + 1)
@@ -190,6 +208,9 @@ static int step_address(struct search *search)
 	if (search->is_final)
 		return contact_targets_append(&search->read, &targets, false);
 	request->local = true;
+	ret = request->contact == MAIL_CONTACT_HOST_USER && own.n ? search_has_customer(search, search->domain) : 0;
+	if (ret)
+		return ret < 0 ? ret : 0;
 	/* A catch-all without a reader may only discard. */
 	return search_take(search, &targets, own.local_part, !own.local_part);
 }
@@ -218,30 +239,23 @@ static int step_domain_postmaster(struct search *search)
 	return search_try(search, address, true);
 }
 
-/* Whether the site's postmaster is just that of some domain, whose reader may be a customer. */
-static bool site_postmaster_is_borrowed(const struct search *search)
+/* For the site's own mail. */
+static int search_try_postmaster(struct search *search, const char *domain)
 {
-	const struct rules *rules = search->rules;
-	const char *at = strrchr(rules->own_postmaster, '@');
-	char host[256];
+	char address[STORE_ADDRESS_MAX + sizeof("postmaster@")];
+	const int ret = search_has_customer(search, domain);
 
-	if (!at || search->request->contact == MAIL_CONTACT_DOMAIN)
-		return false;
-	return address_domain(rules->hostname, host) || strcmp(at + 1, host) != 0;
-}
-
-static int search_try_own_postmaster(struct search *search)
-{
-	const struct rules *rules = search->rules;
-
-	if (rules->postmaster_set && search->kept.rows.len)
-		return 0;
-	/* RFC 5321 4.5.1: also while the setting names no address that exists. */
-	return rules->postmaster_pending ? -EAGAIN : search_try(search, rules->own_postmaster, true);
+	if (ret)
+		return ret < 0 ? ret : 0;
+	snprintf(address, sizeof(address), "postmaster@%s", domain);
+	return search_try(search, address, true);
 }
 
 static int step_site_postmaster(struct search *search)
 {
+	const struct rules *rules = search->rules;
+	const char *at = strrchr(rules->own_postmaster, '@');
+	char host[256];
 	int ret;
 
 	search->is_for_site = search->request->contact != MAIL_CONTACT_DOMAIN;
@@ -250,28 +264,51 @@ static int step_site_postmaster(struct search *search)
 	ret = search_try_setting(search, true);
 	if (ret || search->read.rows.len)
 		return ret;
-	if (site_postmaster_is_borrowed(search))
+	if (rules->postmaster_set && search->kept.rows.len)
 		return 0;
-	return search_try_own_postmaster(search);
+	/* RFC 5321 4.5.1: also while the setting names no address that exists. */
+	if (rules->postmaster_pending)
+		return -EAGAIN;
+	if (!at || address_domain(rules->hostname, host) || strcmp(at + 1, host) != 0)
+		return 0;
+	return search_try_postmaster(search, host);
 }
 
-static int step_borrowed_postmaster(struct search *search)
+static int domain_collect(const char *domain, void *domains)
 {
-	/* An administrator whom a partial search has missed comes first; search_complete() then searches again. */
-	if (search->is_partial || !site_postmaster_is_borrowed(search))
-		return 0;
-	return search_try_own_postmaster(search);
+	return json_array_append_new(domains, json_string(domain)) ? -ENOMEM : 0;
 }
 
-#define STEPS_MAX 6
+/* Of several domains, any may be a customer's, even without a role. Only a node's host name is known to be the site's. */
+static int step_standby_postmaster(struct search *search)
+{
+	json_auto_t *domains = json_array();
+	struct mail_list list = { .kind = MAIL_LIST_DOMAINS, .each_name = domain_collect, .arg = domains };
+	int ret;
+
+	/* An administrator whom a partial search has missed comes first; search_complete() then searches again. */
+	if (search->is_partial || search->kept.rows.len)
+		return 0;
+	ret = admin_list(search->mail, &list);
+	for (size_t i = 0; !ret && !search->read.rows.len && i < json_array_size(domains); i++) {
+		const char *domain = json_string_value(json_array_get(domains, i));
+
+		if (json_array_size(domains) == 1 || mail_has_node(search->mail, domain))
+			ret = search_try_postmaster(search, domain);
+	}
+	return ret;
+}
+
+#define STEPS_MAX 7
 
 static int (*const steps[][STEPS_MAX])(struct search *search) = {
-	[MAIL_CONTACT_SITE] = { step_site_postmaster, step_site_administrators, step_borrowed_postmaster },
+	[MAIL_CONTACT_SITE] = { step_site_postmaster, step_site_administrators, step_standby_postmaster },
 	[MAIL_CONTACT_HOST_USER] = { step_address, step_site_postmaster, step_site_administrators,
-				     step_borrowed_postmaster },
+				     step_standby_postmaster },
 	[MAIL_CONTACT_ALIAS] = { step_address },
 	[MAIL_CONTACT_DOMAIN] = { step_address, step_domain_administrators, step_named_postmaster,
-				  step_site_administrators, step_domain_postmaster, step_site_postmaster },
+				  step_site_administrators, step_domain_postmaster, step_site_postmaster,
+				  step_standby_postmaster },
 };
 
 /* ---- the answer ---- */
@@ -327,9 +364,15 @@ static int search_complete(struct search *search)
 		*search = search_init(search->mail, search->rules, search->request);
 		ret = search_run(search);
 	}
-	if (!ret && !search->read.rows.len)
-		unread_report(search->request);
-	return ret;
+	if (ret || search->read.rows.len)
+		return ret;
+	unread_report(search->request);
+	if (search->kept.rows.len)
+		return 0;
+	/* Not even a mailbox of the site's own exists, so the sender must keep the message. */
+	if (search->request->is_notice)
+		keel_count(&node_metric.contacts_unread);
+	return -EAGAIN;
 }
 
 static int search_append(const struct search *search, struct mail_targets *out)

@@ -204,24 +204,62 @@ static int holder_add(struct mail *mail, const char *reference, json_t *rows)
 	return json_array_insert(rows, at, row) ? -ENOMEM : 0;
 }
 
-int role_holders_list(struct mail *mail, bool is_partial, json_t *rows)
+static int site_rows_load(struct mail *mail, const char *prefix, json_t *rows)
 {
-	json_auto_t *keys = json_object();
 	struct store_account site;
 	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
 				  .account = &site,
-				  .key = ROLE_INDEX_KEY,
+				  .key = prefix,
 				  .each_property = role_row_take,
-				  .arg = keys };
-	int ret = admin_account_find(mail, QUEUE_ADDRESS, &site);
+				  .arg = rows };
+	const int ret = admin_account_find(mail, QUEUE_ADDRESS, &site);
 
-	if (!ret)
-		ret = admin_list(mail, &list);
+	return ret ? ret : admin_list(mail, &list);
+}
+
+int role_holders_survey(struct mail *mail, bool is_partial, json_t *rows, bool *is_complete)
+{
+	json_auto_t *keys = json_object();
+	int ret = site_rows_load(mail, ROLE_INDEX_KEY, keys);
+
+	*is_complete = !ret;
 	for (void *at = json_object_iter(keys); !ret && at; at = json_object_iter_next(keys, at)) {
 		ret = holder_add(mail, json_object_iter_key(at) + strlen(ROLE_INDEX_KEY), rows);
+		*is_complete &= !ret;
 		if (is_partial && ret != -ENOMEM)
 			ret = 0;
 	}
+	return ret;
+}
+
+int role_holders_list(struct mail *mail, bool is_partial, json_t *rows)
+{
+	return role_holders_survey(mail, is_partial, rows, &(bool){ false });
+}
+
+/* ---- customers' domains ---- */
+
+static bool row_has_domain(const json_t *row, const char *domain)
+{
+	const json_t *domains = json_object_get(row, "domains");
+
+	for (size_t i = 0; i < json_array_size(domains); i++)
+		if (!strcmp(json_string_value(json_array_get(domains, i)) ?: "", domain))
+			return true;
+	return false;
+}
+
+int role_domain_is_delegated(struct mail *mail, const json_t *holders, const char *domain)
+{
+	json_auto_t *tokens = json_object();
+	int ret;
+
+	for (size_t i = 0; i < json_array_size(holders); i++)
+		if (row_has_domain(json_array_get(holders, i), domain))
+			return 1;
+	ret = site_rows_load(mail, API_TOKEN_KEY, tokens);
+	for (void *at = json_object_iter(tokens); !ret && at; at = json_object_iter_next(tokens, at))
+		ret = row_has_domain(json_object_iter_value(at), domain);
 	return ret;
 }
 

@@ -23,6 +23,10 @@ int role_row_store(struct mail *mail, const struct store_account *account, const
 int role_index_add(struct mail *mail, const struct store_account *account);
 /* Appends the rows of role.list. With is_partial, it leaves out the accounts that cannot be read now. */
 int role_holders_list(struct mail *mail, bool is_partial, json_t *rows);
+/* The same, and *is_complete tells whether it has left none out. */
+int role_holders_survey(struct mail *mail, bool is_partial, json_t *rows, bool *is_complete);
+/* Whether one of these holders, or an API token, is limited to the domain. Returns 1, 0 or -errno. */
+int role_domain_is_delegated(struct mail *mail, const json_t *holders, const char *domain);
 /* Returns -EACCES if admin->principal could gain rights by changing the account, as by setting its password. */
 int role_protect_account(const struct admin *admin, const struct store_account *account, struct keel_buffer *error);
 /* The same for a principal's request. site_account is the canonical value of sieve.site_account. */
