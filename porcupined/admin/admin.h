@@ -35,6 +35,7 @@ struct admin {
 	struct node *node;                 /* for the daemon's own verbs; NULL offline */
 	uint64_t default_quota;            /* bytes; 0 is unlimited */
 	uint32_t undelete_seconds;         /* for which removed accounts are kept; 0 offline */
+	int own_password;                  /* enum own_password; the default offline */
 	bool has_directory;                /* an LDAP directory is configured; false offline */
 	bool has_provider;                 /* likewise an OpenID provider */
 	const json_t *stored;              /* the cluster's settings; NULL offline */

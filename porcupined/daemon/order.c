@@ -138,6 +138,7 @@ static void order_perform(struct order *o)
 		.mailboxes = &o->rules->default_mailboxes,
 		.default_quota = o->rules->settings.quota,
 		.undelete_seconds = o->node->undelete_seconds,
+		.own_password = (int)o->rules->own_password,
 		.has_directory = o->rules->directory.n_servers > 0,
 		.has_provider = *o->rules->oauth.config.issuer,
 		.stored = o->rules->stored,

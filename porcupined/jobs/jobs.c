@@ -36,6 +36,7 @@ static const struct job_type *const jobs[] = {
 	&key_activation_job,
 	&key_copy_job,
 	&milter_watch_job,
+	&own_password_job,
 	&sts_file_job,
 	&token_keys_job,
 	&problem_address_job,

@@ -77,17 +77,6 @@ static int warning_rearm(const struct sweep_visit *visit)
 	return update.call.error;
 }
 
-/* The warning for an account of a domain that is not local, such as a recovered one, would leave the site. */
-static int account_is_reachable(const struct sweep_visit *visit)
-{
-	struct mail_resolve resolve = { 0 };
-
-	memcpy(resolve.address, visit->account->address, sizeof(resolve.address));
-	if (mail_resolve(visit->node->mail, &resolve) != MAIL_DONE)
-		return resolve.call.error;
-	return resolve.local && resolve.n;
-}
-
 static bool usage_crosses(bool is_warned, uint64_t used, uint64_t threshold)
 {
 	return is_warned ? used < percent_of(threshold, REARM_PERCENT) : used && used >= threshold;
@@ -113,7 +102,7 @@ static int warning_visit(const struct sweep_visit *visit)
 		return 0;
 	if (is_warned)
 		return warning_rearm(visit);
-	ret = account_is_reachable(visit);
+	ret = sweep_account_is_reachable(visit);
 	if (ret <= 0)
 		return ret;
 	keel_assert(quota);

@@ -74,6 +74,16 @@ static bool account_is_users(const struct store_account *account)
 	return strcmp(account->address, QUEUE_ADDRESS) != 0;
 }
 
+int sweep_account_is_reachable(const struct sweep_visit *visit)
+{
+	struct mail_resolve resolve = { 0 };
+
+	memcpy(resolve.address, visit->account->address, sizeof(resolve.address));
+	if (mail_resolve(visit->node->mail, &resolve) != MAIL_DONE)
+		return resolve.call.error;
+	return resolve.local && resolve.n;
+}
+
 /* ---- a pass ---- */
 
 static void sweep_fail(struct sweep *sweep, const struct sweep_task *task, const char *address, int error)
@@ -82,7 +92,8 @@ static void sweep_fail(struct sweep *sweep, const struct sweep_task *task, const
 
 	sweep->error = error;
 	snprintf(sweep->failed, sizeof(sweep->failed), "%s", address);
-	keel_count(task->failures);
+	if (task->failures)
+		keel_count(task->failures);
 	keel_log_limited(&limit, KEEL_LOG_WARNING, "sweep failed; the next pass repeats it", "task", task->name,
 			 "account", address, "why", strerror(-error), NULL);
 }

@@ -22,7 +22,7 @@ struct sweep_visit {
 
 struct sweep_task {
 	const char *name;
-	_Atomic uint64_t *passes, *failures; /* the former is optional */
+	_Atomic uint64_t *passes, *failures; /* optional */
 	/* May block. Returns 0, SWEEP_AGAIN for a further visit after a pause, or -errno. */
 	int (*visit)(const struct sweep_visit *visit);
 };
@@ -47,6 +47,8 @@ struct sweep {
 	char failed[STORE_ADDRESS_MAX];
 };
 
+/* Whether mail for the account stays on the site; a recovered one may have no local domain. Returns 1, 0 or -errno. */
+int sweep_account_is_reachable(const struct sweep_visit *visit);
 /* One step of a pass. */
 enum job_outcome sweep_step(struct sweep *sweep, const struct sweep_task *task, struct job_step *step);
 

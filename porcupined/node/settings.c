@@ -17,7 +17,7 @@ static const char *const directory_presets[] = { "openldap", "active-directory",
 static const char *const failure_actions[] = { "defer", "accept", NULL };
 static const char *const verify_modes[] = { "off", "record", "junk", "refuse", NULL };
 static const char *const junk_filters[] = { "off", "auto", "on", NULL };
-static const char *const own_passwords[] = { "always", "web", "never", NULL };
+static const char *const own_passwords[] = { "unless-factor", "always", "web", "never", NULL };
 static const char *const second_factors[] = { "optional", "console", "always", NULL };
 static const char *const validations[] = { "signature", "introspection", NULL };
 static const char *const levels[] = { "error", "warning", "notice", "info", "debug", NULL };
@@ -339,8 +339,8 @@ static const struct keel_setting rows[] = {
 	  .help = "Cost factor of new yescrypt password hashes, 1 to 11; 0 = the libxcrypt default." },
 	{ "auth.password_url", KEEL_SETTING_STRING, AT(password_url), "", .flags = CLUSTER | FRONT,
 	  .help = "Page on which users of the directory change their password; the portal links to it." },
-	{ "auth.own_password", KEEL_SETTING_CHOICE, AT(own_password), "always", .choices = own_passwords, .flags = ALIKE,
-	  .help = "Where an account's own password, or the directory's, logs in: always, web (only the portal and the console) or never. Tokens and application passwords are not affected." },
+	{ "auth.own_password", KEEL_SETTING_CHOICE, AT(own_password), "unless-factor", .choices = own_passwords, .flags = ALIKE,
+	  .help = "Where an account's own password, or the directory's, logs in: unless-factor (everywhere, but in mail apps only until the user of a second factor confirms, and for at most 14 days), always, web (only the portal and the console) or never. Tokens and application passwords are not affected." },
 	{ "auth.second_factor", KEEL_SETTING_CHOICE, AT(second_factor), "optional", .choices = second_factors, .flags = ALIKE,
 	  .help = "Where a login by password needs a second factor: optional, console, or always (also the portal). An account without one can then open only the page that sets it up." },
 	{ "auth.login_history", KEEL_SETTING_BOOL, AT(login_history), "true",

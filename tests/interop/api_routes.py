@@ -35,6 +35,7 @@ ROUTES = [
 	("user.senders.list", DESK, USER),
 	("user.senders.remove", DESK, NAMED, 404),
 	("user.app_password.remove", DESK, NAMED),
+	("user.totp.confirm", DESK, USER, ANY),
 	("user.totp.remove", DESK, USER, ANY),
 	("user.vacation.set", DESK, USER | {"enabled": True, "text": "away"}),
 	("user.forward.set", TENANT, USER | {"targets": ["a@elsewhere.test"]}),

@@ -153,7 +153,17 @@ int show_domains(json_t *answer, FILE *out)
 
 int show_totp(json_t *answer, FILE *out)
 {
+	char date[DATE_SIZE];
+	json_t *app;
+	size_t i;
+
 	fputs(json_is_true(json_object_get(answer, "enabled")) ? "on\n" : "off\n", out);
+	fflush(out);
+	if (number_of(answer, "until"))
+		fprintf(stderr, "the password stops working in mail apps at %s\n", time_of(answer, "until", date));
+	json_array_foreach(json_object_get(answer, "apps"), i, app)
+		fprintf(stderr, "last used at %s: %s from %s\n", time_of(app, "time", date), text_of(app, "protocol"),
+			text_of(app, "client"));
 	return 0;
 }
 

@@ -112,7 +112,7 @@ void login_admit(struct login *l)
 	else if (l->has_identity && strcmp(l->identity, l->account.address) != 0)
 		master_login_start(l);
 	else
-		l->done(l->client, user_attach(l->client, &l->account, l->is_app ? l->digest : NULL, NULL));
+		l->done(l->client, user_attach(l, NULL));
 }
 
 static void account_compare(struct mail_call *call)
@@ -142,6 +142,14 @@ static void account_reread(struct login *l)
 		account_compare(&l->find.call);
 }
 
+/* Only a client that has the right password learns this, so the answer reveals no more than the portal's login. */
+static bool factor_refuses(const struct login *l)
+{
+	if (web_login_owns(l->client) || !login_uses_own_password(l))
+		return false;
+	return user_needs_app_password(l->client, &l->account);
+}
+
 static void login_answer(struct login *l)
 {
 	const enum guess_verdict verdict = guess_release(&l->guess, loop_monotonic_ms());
@@ -154,6 +162,8 @@ static void login_answer(struct login *l)
 	}
 	if (login_limit_apply(l, verdict))
 		ret = -EPERM;
+	if (!ret && factor_refuses(l))
+		ret = -EKEYEXPIRED;
 	if (ret) {
 		l->done(l->client, ret);
 		return;
@@ -492,6 +502,7 @@ static int password_login_start(struct login *l, const char *name, const char *p
 	const struct loop *loop = l->client->loop;
 	const size_t len = strlen(password);
 
+	l->is_password = true;
 	if (len < sizeof(l->password))
 		memcpy(l->password, password, len + 1);
 	if (!*l->user)
@@ -565,6 +576,8 @@ void login_note(const struct login *l, const struct login_client *c, int result,
 	if (result == -EACCES) {
 		keel_count(&node_metric.logins_bad);
 		login_trace(l, "login-failed", login_describe_failure(l));
+	} else if (result == -EKEYEXPIRED) {
+		login_trace(l, "login-failed", "the account has a second factor, and needs an application password");
 	} else if (result && result != -ENOKEY) {
 		login_trace(l, "login-deferred", l->limit ? l->limit : why);
 	}

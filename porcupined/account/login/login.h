@@ -22,6 +22,7 @@ struct login {
 	bool has_identity;
 	bool is_master; /* a master user has entered that account */
 	bool is_token;
+	bool is_password;          /* neither a token nor the webmail's pass */
 	struct token_login *token; /* during the look-up of its account */
 	char password[PASSWORD_MAX];
 	bool found;
@@ -56,7 +57,8 @@ struct login {
 /*
  * Returns 0 and holds the client: done() runs later on the loop and drops it. Otherwise returns the error at once.
  * Errors: -EACCES, wrong user or password; -EAGAIN, a temporary failure; -EPERM, too many failures of the client or account;
- * -EUSERS, too many sessions of this user; -EKEYREJECTED, a refused token; -ENOKEY, the requested identity is denied.
+ * -EUSERS, too many sessions of this user; -EKEYREJECTED, a refused token; -ENOKEY, the requested identity is denied;
+ * -EKEYEXPIRED, the password is right, but the account's second factor requires an application password.
  * The credentials are copied.
  */
 int login_begin(struct login *l, struct login_client *c, const struct keel_sasl *credentials,
@@ -70,6 +72,11 @@ void login_note(const struct login *l, const struct login_client *c, int result,
 int login_name_parse(const struct login_client *c, const char *name, bool keep_detail, char out[ADDRESS_MAX]);
 /* False for the accounts of lists and of the queue. */
 bool login_account_is_user(const struct store_account *account);
+static inline bool login_uses_own_password(const struct login *l)
+{
+	return l->is_password && !l->is_app;
+}
+
 /* The client has proved to be l->account. Calls done(), now or later. */
 void login_admit(struct login *l);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "porcupined/account/login/login.h"
+#include "porcupined/account/login/login_recorder.h"
 #include "porcupined/account/login/user.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
@@ -43,6 +44,9 @@ static void master_login_record(const struct login *l)
 	const char *client = *c->origin.text ? c->origin.text : "local";
 
 	keel_count(&node_metric.master_logins);
+	/* With a second factor, the master user needs the list of the programs that have its password. */
+	if (login_uses_own_password(l))
+		login_recorder_note(&l->account, c->kind->name, client, "password");
 	keel_log(KEEL_LOG_NOTICE, "master login", "protocol", c->kind->name, "client", client, "master", l->user,
 		 "user", l->identity, NULL);
 	trace_event(c->loop->node->trace, &(struct trace_event){ .kind = "master-login",
@@ -54,7 +58,7 @@ static void master_login_record(const struct login *l)
 
 static int account_enter(struct login *l, const struct store_account *account)
 {
-	const int ret = user_attach(l->client, &l->account, l->is_app ? l->digest : NULL, account);
+	const int ret = user_attach(l, account);
 
 	if (ret)
 		return ret;

@@ -7,7 +7,9 @@
 #include <stdlib.h>
 
 #include "porcupined/account/login/app_login.h"
+#include "porcupined/account/login/login.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/mail/value/standing.h"
 #include "porcupined/net/limits.h"
 
 struct login_user {
@@ -18,6 +20,7 @@ struct login_user {
 	const char *entered; /* the address that a master user has logged in as, within this allocation; or NULL */
 	struct store_id entered_id;
 	bool app_is_removed;
+	bool by_own_password;
 	char address[]; /* the digest of the application password follows its NUL */
 };
 
@@ -72,6 +75,12 @@ static bool entered_account_exists(const struct login_client *c, const struct lo
 	return error ? error != -ENOENT : !memcmp(&account.id, &user->entered_id, sizeof(account.id));
 }
 
+/* By the loop's rules, which are newer than those of a session. */
+bool user_needs_app_password(const struct login_client *c, const struct store_account *account)
+{
+	return account->flags & STORE_ACCOUNT_WEB_PASSWORD && c->loop->rules->own_password != OWN_PASSWORD_ALWAYS;
+}
+
 /* Fills *account, whose lsn is 0 if the store cannot answer. */
 static bool user_matches(const struct login_client *c, const struct login_user *user, struct store_account *account)
 {
@@ -85,6 +94,8 @@ static bool user_matches(const struct login_client *c, const struct login_user *
 		return error != -ENOENT;
 	}
 	if (user->entered && !(account->flags & STORE_ACCOUNT_MASTER))
+		return false;
+	if (user->by_own_password && user_needs_app_password(c, account))
 		return false;
 	return !(account->flags & STORE_ACCOUNT_DISABLED) &&
 	       !memcmp(&account->id, &user->account, sizeof(account->id)) &&
@@ -150,9 +161,11 @@ static bool user_count(struct login_client *c, const char *address)
 	return true;
 }
 
-int user_attach(struct login_client *c, const struct store_account *account, const char *app_digest,
-		const struct store_account *entered)
+int user_attach(const struct login *login, const struct store_account *entered)
 {
+	struct login_client *c = login->client;
+	const struct store_account *account = &login->account;
+	const char *app_digest = login->is_app ? login->digest : NULL;
 	const size_t size = strlen(account->address) + 1;
 	const size_t digest_size = app_digest ? APP_PASSWORD_DIGEST_SIZE : 0;
 	const size_t entered_size = entered ? strlen(entered->address) + 1 : 0;
@@ -163,6 +176,7 @@ int user_attach(struct login_client *c, const struct store_account *account, con
 	if (!user)
 		return -EAGAIN;
 	*user = (struct login_user){ account->id, user_key(account->hash, 0) };
+	user->by_own_password = login_uses_own_password(login);
 	memcpy(user->address, account->address, size);
 	if (app_digest) {
 		memcpy(user->address + size, app_digest, APP_PASSWORD_DIGEST_SIZE);

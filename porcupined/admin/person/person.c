@@ -108,7 +108,7 @@ static int credentials_end(struct mail *mail, const struct store_account *accoun
 		ret = removals_add(&removals, keys[i], 0);
 	if (ret)
 		return ret;
-	stripped.flags &= ~(uint32_t)(STORE_ACCOUNT_MASTER | STORE_ACCOUNT_GRANTS);
+	stripped.flags &= ~(uint32_t)(STORE_ACCOUNT_MASTER | STORE_ACCOUNT_GRANTS | STORE_ACCOUNT_WEB_PASSWORD);
 	if (!directory_account_id(account))
 		memset(stripped.hash, 0, sizeof(stripped.hash));
 	return logins_end(mail, &stripped, &removals);

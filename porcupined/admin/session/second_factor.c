@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "porcupined/admin/change_log.h"
+#include "porcupined/admin/own_password.h"
 #include "porcupined/admin/session/session.h"
 #include "porcupined/admin/session/totp.h"
 #include "porcupined/admin/web_record.h"
@@ -16,6 +17,11 @@ struct attempt {
 	bool removes;
 	enum totp_verdict verdict;
 	char form[KEEL_WEB_DIGEST_SIZE]; /* of the code and the browser's cookie */
+};
+
+struct enrolment {
+	struct totp totp;
+	bool protects_mail;
 };
 
 static const char *record_text(const json_t *record, const char *key)
@@ -62,9 +68,15 @@ static int record_attempt(json_t *record, void *arg)
 	return record_fill(record, &totp);
 }
 
-static int record_create(json_t *record, void *totp)
+static int record_create(json_t *record, void *arg)
 {
-	return json_object_size(record) ? -EEXIST : record_fill(record, totp);
+	const struct enrolment *enrolment = arg;
+
+	if (json_object_size(record))
+		return -EEXIST;
+	if (enrolment->protects_mail && !own_password_period_add(record))
+		return -ENOMEM;
+	return record_fill(record, &enrolment->totp);
 }
 
 static enum visit_verdict failure_explain(int error)
@@ -105,12 +117,15 @@ enum visit_verdict second_factor_verify(struct visitor *visitor, const char *cod
 
 static enum visit_verdict second_factor_enrol(struct visitor *visitor, const char *code, const char *secret)
 {
-	struct totp totp = { .secret = secret };
+	struct mail *mail = visitor->node->mail;
+	struct enrolment enrolment = {
+		.totp.secret = secret, .protects_mail = own_password_follows_factor(mail, visitor->rules->own_password)
+	};
 	int ret;
 
-	if (totp_verify(&totp, code, time(NULL)) != TOTP_ACCEPTED)
+	if (totp_verify(&enrolment.totp, code, time(NULL)) != TOTP_ACCEPTED)
 		return VISIT_CODE_WRONG;
-	ret = web_record_update(visitor->node->mail, &visitor->account, WEB_TOTP_KEY, record_create, &totp);
+	ret = web_record_update(mail, &visitor->account, WEB_TOTP_KEY, record_create, &enrolment);
 	if (!ret)
 		ret = session_end_others(visitor);
 	return ret ? failure_explain(ret) : VISIT_OK;
@@ -133,6 +148,9 @@ VISITOR_OP(factor_change)
 		verdict = code_use(visitor, code, true);
 	if (verdict != VISIT_OK)
 		return verdict;
+	/* After a failure, the job own-password repeats it. */
+	if (!*secret)
+		own_password_release(admin.mail, &visitor->account);
 	keel_log(KEEL_LOG_NOTICE, *secret ? "second factor added" : "second factor removed", "user", principal->name,
 		 "client", principal->client, NULL);
 	change_log_note(&admin, &visitor->account, NULL, *secret ? "user.totp.add" : "user.totp.remove",

@@ -158,10 +158,13 @@ static int factor_check(const struct review *review)
 {
 	json_auto_t *answer = NULL;
 	const int ret = review_query(review, admin_user_totp_show, &answer);
+	const char *own_password = json_string_value(json_object_get(answer, "own_password")) ?: "";
+	const bool needs_app_passwords = !strcmp(own_password, "refused");
 
 	if (json_is_true(json_object_get(answer, "enabled")))
 		secure_row_add(review->rows, "second-factor",
-			       "The account has a second factor. Remove it unless the owner has set it up.");
+			       "The account has a second factor. Remove it unless the owner has set it up.%s",
+			       needs_app_passwords ? " Mail apps need new application passwords." : "");
 	return ret;
 }
 

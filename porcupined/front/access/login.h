@@ -16,7 +16,7 @@ struct user_login {
  * Returns 0 and holds the connection: done() runs later, calls user_login_note() and drops it. Else returns -EAGAIN.
  * Results: -EACCES, wrong user or password; -EAGAIN, a temporary failure; -EPERM, too many failures of the client or
  * account; -EUSERS, too many sessions of this user; -EKEYREJECTED, a refused token; -ENOKEY, the requested identity is
- * denied. The credentials are copied.
+ * denied; -EKEYEXPIRED, the account needs an application password. The credentials are copied.
  */
 int user_login_begin(struct user_login *login, struct connection *c, const struct keel_sasl *credentials,
 		     void (*done)(struct connection *c, int result));

@@ -71,6 +71,8 @@ static enum managesieve_reason login_reason(int result)
 		return MANAGESIEVE_REASON_TOO_MANY_FAILURES;
 	case -EKEYREJECTED:
 		return MANAGESIEVE_REASON_BAD_TOKEN;
+	case -EKEYEXPIRED:
+		return MANAGESIEVE_REASON_NEEDS_APP_PASSWORD;
 	case -ENOKEY:
 		return MANAGESIEVE_REASON_OTHER_IDENTITY;
 	case -EUSERS:

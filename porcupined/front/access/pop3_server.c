@@ -114,6 +114,8 @@ static enum pop3_reason login_reason(ssize_t result)
 		return POP3_REASON_TOO_MANY_FAILURES;
 	case -EKEYREJECTED:
 		return POP3_REASON_BAD_TOKEN;
+	case -EKEYEXPIRED:
+		return POP3_REASON_NEEDS_APP_PASSWORD;
 	case -ENOKEY:
 		return POP3_REASON_OTHER_IDENTITY;
 	case -EUSERS:

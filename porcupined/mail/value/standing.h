@@ -5,6 +5,9 @@
 
 #include "porcupined/mail/value/types.h"
 
+/* Beside enum store_account_flag: the account's second factor protects its mail. See admin/own_password.h. */
+#define STORE_ACCOUNT_WEB_PASSWORD (1u << 10)
+
 /* By user leave, or from the directory. */
 static inline bool account_has_left(uint32_t flags)
 {

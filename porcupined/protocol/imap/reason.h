@@ -26,6 +26,7 @@
 	X(MECHANISM,       "NO",  "CANNOT",              "Unknown authentication mechanism",         "mechanism",         "AUTHENTICATE with a mechanism that is not offered") \
 	X(BAD_RESPONSE,    "BAD", "",                    "Bad authentication response",              "bad_response",      "the SASL response is not base64 or not a message of the mechanism") \
 	X(CANCELLED,       "BAD", "",                    "Authentication cancelled",                 "cancelled",         "the client cancelled AUTHENTICATE with *") \
+	X(NEEDS_APP_PASSWORD, "NO",  "AUTHENTICATIONFAILED", "This account has a second factor: log in with an app password from the portal", "needs_app_password", "the account's own password, after its second factor has begun to protect the mail") \
 	X(OTHER_IDENTITY,  "NO",  "AUTHORIZATIONFAILED", "May not act for another user",             "other_identity",    "the user requests another account, and is not a master user or the account does not exist") \
 	X(LOGIN_FAILED,    "NO",  "AUTHENTICATIONFAILED", "Wrong user or password",                  "login_failed",      "unknown user or wrong password") \
 	X(BAD_TOKEN,       "NO",  "AUTHENTICATIONFAILED", "Invalid token",                           "bad_token",         "a token that is invalid, expired, or of an unknown or suspended account; the log has the cause") \

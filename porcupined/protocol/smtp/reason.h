@@ -31,6 +31,7 @@
 	X(LOGIN_FAILED,        535, "5.7.8", "Wrong user or password",                             "login_failed",        1, "unknown user or wrong password") \
 	X(LOGIN_LATER,         454, "4.7.0", "Cannot authenticate now, try again later",           "login_later",         1, "too many logins are pending, or the client or the account reached a limit on failed logins, which the log names") \
 	X(BAD_TOKEN,           535, "5.7.8", "Invalid token",                                      "bad_token",           1, "a token that is invalid, expired, or of an unknown or suspended account; the log has the cause") \
+	X(NEEDS_APP_PASSWORD, 535, "5.7.8", "This account has a second factor: log in with an app password from the portal", "needs_app_password", 1, "the account's own password, after its second factor has begun to protect the mail") \
 	X(OTHER_IDENTITY,      535, "5.7.8", "May not act for another user",                       "other_identity",      1, "the user requests another account, and is not a master user or the account does not exist") \
 	X(TOO_MANY_LOGINS,     421, "4.7.0", "Wrong user or password, too many times",             "too_many_logins",     0, "limits.logins was reached; the session closes") \
 	X(NOT_YOUR_ADDRESS,    553, "5.7.1", "Sender address is not yours",                        "not_your_address",    1, "the sender address of a submission does not belong to the authenticated user") \

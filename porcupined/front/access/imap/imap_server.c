@@ -137,6 +137,8 @@ static enum imap_reason login_reason(int result)
 		return IMAP_REASON_TOO_MANY_FAILURES;
 	case -EKEYREJECTED:
 		return IMAP_REASON_BAD_TOKEN;
+	case -EKEYEXPIRED:
+		return IMAP_REASON_NEEDS_APP_PASSWORD;
 	case -ENOKEY:
 		return IMAP_REASON_OTHER_IDENTITY;
 	case -EUSERS:

@@ -110,6 +110,8 @@ static enum smtp_reason login_reason(int result)
 {
 	if (result == -EKEYREJECTED)
 		return SMTP_REASON_BAD_TOKEN;
+	if (result == -EKEYEXPIRED)
+		return SMTP_REASON_NEEDS_APP_PASSWORD;
 	if (result == -ENOKEY)
 		return SMTP_REASON_OTHER_IDENTITY;
 	if (result == -EUSERS)

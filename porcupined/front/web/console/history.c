@@ -71,6 +71,7 @@ static const struct {
 	{ "user.senders.remove", "Removed an allowed or blocked sender of" },
 	{ "user.suspend", "Suspended" },
 	{ "user.totp.add", "Turned on the second factor of" },
+	{ "user.totp.confirm", "Required application passwords for" },
 	{ "user.totp.remove", "Removed the second factor of" },
 	{ "user.vacation.set", "Changed the vacation reply of" },
 };

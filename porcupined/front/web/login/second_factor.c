@@ -3,6 +3,7 @@
 
 #include <event2/http.h>
 
+#include "porcupined/front/web/login/mail_apps.h"
 #include "porcupined/front/web/login/qr.h"
 #include "porcupined/front/web/login/step.h"
 #include "porcupined/front/web/view/view.h"
@@ -52,8 +53,9 @@ static void enrolment_show(struct visit *visit, const char *secret)
 		return;
 	uri = view_url(&buffer, visit, "otpauth://totp/Mail:{label}?secret={key}&issuer=Mail", row);
 	view_append(visit,
-		    "<p>With a second factor, a login to these pages also needs a code from your phone. Mail clients "
-		    "are not affected.</p>" FORM_BEGIN "<input type=hidden name=secret value=%s>"
+		    "<p>With a second factor, a login to these pages also needs a code from your phone. After the "
+		    "set-up, this page explains what changes for your mail apps.</p>" FORM_BEGIN
+		    "<input type=hidden name=secret value=%s>"
 		    "<p>Scan this with an authenticator app, or <a href='%s'>open the app on this device</a>.</p>",
 		    secret, uri);
 	qr_append(&visit->body, uri);
@@ -69,6 +71,8 @@ void second_factor_serve(struct visit *visit)
 	const char *error = NULL;
 	bool enabled;
 
+	if (mail_apps_serve(visit))
+		return;
 	if (visit->post)
 		error = second_factor_change(visit);
 	if (visit->post && !error)
@@ -85,6 +89,8 @@ void second_factor_serve(struct visit *visit)
 		view_notice(visit, VIEW_WARNING,
 			    "This needs the password of your mail account. If you use only single sign-on, "
 			    "set up a second factor there instead.");
+	if (enabled)
+		mail_apps_show(visit);
 	if (enabled)
 		view_append(visit, "<p>A login to these pages needs a code from your authenticator app. To move to "
 				   "another device, turn the second factor off and on again.</p>" FORM_BEGIN FORM_INPUTS

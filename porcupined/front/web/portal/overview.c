@@ -57,14 +57,30 @@ static const struct card cards[] = {
 	{ "Forwarding", "user.forward.show", portal_forwarding_describe, "/forwarding", "Change forwarding", "route" },
 };
 
+/* Returns false if the account cannot be read. */
+static bool factor_warn(struct visit *visit)
+{
+	json_auto_t *factor = portal_query(visit, "user.totp.show", NULL);
+
+	if (view_holds(factor, "own_password=ending"))
+		view_append(visit,
+			    "<section class=card><h2>Your mail apps need app passwords</h2>"
+			    "<p>You have a second factor, so your password will soon stop working in mail apps.</p>"
+			    "<a class='button primary' href=/second-factor>Show the apps</a></section>");
+	return factor;
+}
+
 void portal_overview_serve(struct visit *visit)
 {
+	bool is_readable;
+
 	if (!portal_begin(visit, "Overview"))
 		return;
 	if (*visit->rules->webmail_host)
 		view_append(visit, "<div class=actions><a class='button primary' href=/webmail>Open webmail</a></div>");
 	view_append(visit, "<div class=cards>");
-	for (const struct card *card = cards; card < cards + KEEL_COUNT(cards); card++) {
+	is_readable = factor_warn(visit);
+	for (const struct card *card = cards; is_readable && card < cards + KEEL_COUNT(cards); card++) {
 		json_auto_t *answer = portal_query(visit, card->verb, card->flag);
 
 		/* The others would wait for the same shard. */
