@@ -10,6 +10,7 @@
 #include "porcupined/admin/site_scripts.h"
 #include "porcupined/cluster/admin/settings.h"
 #include "porcupined/cluster/member/membership/settings.h"
+#include "porcupined/mail/feature.h"
 #include "porcupined/node/hazard.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -200,8 +201,18 @@ static void warning_add(json_t *warnings, const char *setting, json_t *nodes, st
 	keel_buffer_clear(text);
 }
 
+/* Until the upgrade is finished, "unless-factor" acts as "always". A warning would lead the operator to store that. */
+static const char *active_get(const json_t *report, const char *setting, unsigned version)
+{
+	const char *value = json_string_value(json_object_get(json_object_get(report, "active"), setting));
+
+	if (!value || version >= CLUSTER_VERSION_WEB_PASSWORD || strcmp(setting, "auth.own_password") != 0)
+		return value;
+	return strcmp(value, "unless-factor") ? value : "always";
+}
+
 /* Nodes that have a stored value, or that wait for a restart, get other warnings. */
-static void difference_warn(json_t *warnings, json_t *reports, const char *setting)
+static void difference_warn(json_t *warnings, json_t *reports, const char *setting, unsigned version)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
 	json_auto_t *groups = json_object();
@@ -213,8 +224,7 @@ static void difference_warn(json_t *warnings, json_t *reports, const char *setti
 		if (json_object_get(json_object_get(report, "stored"), setting))
 			return;
 		if (!json_object_get(json_object_get(report, "waiting"), setting))
-			group_add(groups,
-				  json_string_value(json_object_get(json_object_get(report, "active"), setting)), name);
+			group_add(groups, active_get(report, setting, version), name);
 	}
 	if (json_object_size(groups) < 2)
 		return;
@@ -371,7 +381,7 @@ json_t *settings_warnings(struct node *node)
 
 	for (size_t i = 0; i < node_settings_table.n; i++)
 		if (node_settings_table.rows[i].flags & NODE_SETTING_ALIKE)
-			difference_warn(warnings, reports, node_settings_table.rows[i].name);
+			difference_warn(warnings, reports, node_settings_table.rows[i].name, mail_version(node->mail));
 	retired_warn(warnings, reports);
 	hazards_warn(warnings, reports);
 	troubles_warn(warnings, reports);
