@@ -285,7 +285,7 @@ int settings_set_run(const struct admin *admin, json_t *request, json_t **result
 	if (retired && settings_retired_check(retired, value, error))
 		return -EINVAL;
 	if (retired)
-		return change_run(admin->node, name, settings_retired_value(admin->node, retired), result, error);
+		return change_run(admin->node, name, settings_retired_value(admin->node, retired, true), result, error);
 	if (admin->principal && node_configuration_is_path(name)) {
 		keel_buffer_puts(error, "it names a path on the server; run porcupinectl cluster set on a node");
 		return -EACCES;
@@ -314,6 +314,7 @@ int settings_unset_run(const struct admin *admin, json_t *request, json_t **resu
 	const char *name = json_string_value(json_object_get(request, "name"));
 	json_auto_t *report = settings_report_get();
 	json_auto_t *successor = NULL;
+	const struct keel_retired *retired;
 	bool stored;
 	int err = 0;
 
@@ -326,9 +327,13 @@ int settings_unset_run(const struct admin *admin, json_t *request, json_t **resu
 		keel_buffer_printf(error, "it is a route; run %s", remedy_command("route remove", NULL).text);
 		return -EINVAL;
 	}
+	retired = keel_retired_find(&node_settings_table, name);
+	if (retired)
+		return change_run(admin->node, name, settings_retired_value(admin->node, retired, false), result,
+				  error);
 	/* That covers the names of other releases. */
 	stored = json_object_get(json_object_get(report, "stored"), name) || !strcmp(name, NODE_PASSWORD_NAME);
-	if (!stored && !keel_retired_find(&node_settings_table, name) && !node_configuration_row(name, error))
+	if (!stored && !node_configuration_row(name, error))
 		return -EINVAL;
 	successor = settings_file_value_get(name);
 	if (successor && json_is_true(json_object_get(request, "refuse_unsafe")))

@@ -42,8 +42,8 @@ void settings_restore(const struct admin *admin, int fd, bool is_new, struct kee
 /* settings_retired.c */
 /* Returns 0 for the value that always applies, or -EINVAL with the cause. */
 int settings_retired_check(const struct keel_retired *row, const char *value, struct keel_buffer *error);
-/* Returns what to store when an operator sets that value: nothing, unless it must replace one that is still in use. */
-const char *settings_retired_value(struct node *node, const struct keel_retired *row);
+/* Returns the value to store for cluster.set or cluster.unset: until the finish the one that applies, and then NULL. */
+const char *settings_retired_value(struct node *node, const struct keel_retired *row, bool is_set);
 /* After the finish: removes the stored values that agree. Returns as settings_store(). */
 int settings_retired_remove(struct node *node, struct keel_buffer *error);
 

@@ -15,6 +15,7 @@
 #include "tools/lib/keel/cleanup.h"
 
 #define QUESTION "\tsettings"
+#define OWN_PASSWORD "auth.own_password"
 #define NAMES_SHOWN 5
 #define VALUE_SHOWN 80
 
@@ -58,6 +59,23 @@ json_t *settings_file_value_get(const char *name)
 	return value;
 }
 
+/*
+ * A node of the previous release compares "active" with its own values, and would advise storing "always", which ends
+ * the protection for good. It therefore gets that value, and text_parse() puts the true one back.
+ */
+static void own_password_disguise(json_t *report)
+{
+	json_t *active = json_object_get(report, "active");
+	const char *value = json_string_value(json_object_get(active, OWN_PASSWORD));
+
+	if (!value || strcmp(value, "unless-factor") != 0)
+		return;
+	json_object_set_new(report, "active_newer", json_pack("{s:s}", OWN_PASSWORD, value));
+	active = json_copy(active);
+	json_object_set_new(active, OWN_PASSWORD, json_string("always"));
+	json_object_set_new(report, "active", active);
+}
+
 void settings_report_publish(const struct node_configuration *configuration, const char *problem, json_t *milters)
 {
 	json_auto_t *report = json_pack("{s:O, s:O, s:O, s:O, s:s*, s:O*}", "stored", configuration->stored, "active",
@@ -65,6 +83,7 @@ void settings_report_publish(const struct node_configuration *configuration, con
 					configuration->ignored, "problem", problem, "milter_failures",
 					json_array_size(milters) ? milters : NULL);
 
+	own_password_disguise(report);
 	json_object_set(report, "retired_file", configuration->retired_file);
 	json_object_set(report, "retired_stored", configuration->retired_stored);
 	report_replace(json_dumps(report, JSON_COMPACT | JSON_SORT_KEYS), file_values_build(configuration));
@@ -96,7 +115,10 @@ static uint64_t text_digest(const struct keel_buffer *text)
 
 static json_t *text_parse(const struct keel_buffer *text)
 {
-	return text->len ? json_loadb((const char *)text->data, text->len, 0, NULL) : NULL;
+	json_t *report = text->len ? json_loadb((const char *)text->data, text->len, 0, NULL) : NULL;
+
+	json_object_update(json_object_get(report, "active"), json_object_get(report, "active_newer"));
+	return report;
 }
 
 uint64_t settings_report_digest(void)
@@ -206,7 +228,7 @@ static const char *active_get(const json_t *report, const char *setting, unsigne
 {
 	const char *value = json_string_value(json_object_get(json_object_get(report, "active"), setting));
 
-	if (!value || version >= CLUSTER_VERSION_WEB_PASSWORD || strcmp(setting, "auth.own_password") != 0)
+	if (!value || version >= CLUSTER_VERSION_WEB_PASSWORD || strcmp(setting, OWN_PASSWORD) != 0)
 		return value;
 	return strcmp(value, "unless-factor") ? value : "always";
 }
@@ -303,9 +325,10 @@ static void retired_warn(json_t *warnings, json_t *reports)
 		if (stores)
 			keel_buffer_printf(&text, " Run porcupinectl cluster unset %s.", row->name);
 		if (files) {
-			keel_buffer_puts(&text, " Remove the line from the settings file of ");
+			keel_buffer_printf(&text, " Change its value to %s in the settings file of ", row->value);
 			nodes_append(&text, files);
-			keel_buffer_puts(&text, ", and run porcupinectl reload there.");
+			keel_buffer_puts(&text,
+					 ", and run porcupinectl reload there. After upgrade finish, the line can go.");
 		}
 		json_array_append_new(warnings,
 				      json_pack("{s:s, s:O, s:s, s:b}", "setting", row->name, "nodes", stores ?: files,

@@ -18,13 +18,14 @@ int settings_retired_check(const struct keel_retired *row, const char *value, st
 	return -EINVAL;
 }
 
-const char *settings_retired_value(struct node *node, const struct keel_retired *row)
+const char *settings_retired_value(struct node *node, const struct keel_retired *row, bool is_set)
 {
 	json_auto_t *report = settings_report_get();
 
-	if (mail_version(node->mail) >= CLUSTER_VERSION_LATEST || !stored_get(report, row))
+	if (mail_version(node->mail) >= CLUSTER_VERSION_LATEST)
 		return NULL;
-	return row->value;
+	/* Without a stored level, a node of the previous release would lose its protections. */
+	return is_set || stored_get(report, row) ? row->value : NULL;
 }
 
 int settings_retired_remove(struct node *node, struct keel_buffer *error)

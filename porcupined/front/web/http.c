@@ -106,13 +106,24 @@ static enum keel_http_preamble_result preamble_require(const uint8_t *data, size
 	return KEEL_HTTP_PREAMBLE_INVALID;
 }
 
-static keel_http_preamble_parse_fn *preamble_find(void *arg, const struct in6_addr *peer)
+static bool server_is_for_monitors(const struct evhttp *http)
+{
+	for (const struct server *server = front.servers; server < front.servers + front.server_count; server++)
+		if (server->http == http)
+			return server->services == WEB_METRICS;
+	return false;
+}
+
+static keel_http_preamble_parse_fn *preamble_find(void *arg, const struct evhttp *http, const struct in6_addr *peer)
 {
 	const struct rules *rules = front.loop->rules;
 
 	if (keel_networks_contain(&rules->http_proxies, peer))
 		return preamble_parse;
-	return keel_networks_contain(&rules->web_proxies, peer) ? preamble_require : NULL;
+	if (!keel_networks_contain(&rules->web_proxies, peer))
+		return NULL;
+	/* That port has no logins, and monitors often share the balancer's network. */
+	return server_is_for_monitors(http) ? preamble_parse : preamble_require;
 }
 
 /* Local programs connect from these addresses, and so does a web server on the same machine. */

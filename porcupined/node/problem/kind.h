@@ -58,7 +58,7 @@ enum {
 	  "Upgrade every node, then run porcupinectl upgrade finish.") \
 	X(SETTING_RETIRED, "setting-retired", "SettingRetired", WARNING, CLUSTER, 0, 0, \
 	  "A retired setting has a value that no longer applies", \
-	  "Check that the present behaviour suits the site, and remove the setting as porcupinectl cluster settings says.") \
+	  "Check that the present behaviour suits the site, and follow the warning of porcupinectl cluster settings.") \
 	X(SETTING_INACTIVE, "setting-inactive", "SettingInactive", WARNING, CLUSTER, 15, 0, \
 	  "A setting is not the same and active on all nodes", \
 	  "Follow the warning of porcupinectl cluster settings.") \
@@ -208,7 +208,7 @@ enum {
 	  "See porcupinectl trace ADDRESS. Only if the address is your own office or webmail host, add it to limits.trusted_networks.") \
 	X(PROXY_NAMES_NO_CLIENT, "proxy-names-no-client", "ProxyNamesNoClient", WARNING, SHARED, 1, 0, \
 	  "A balancer does not name its web clients", \
-	  "Let it send PROXY to the web ports, or X-Forwarded-For if it is in proxy.web_networks.") \
+	  "Let it send PROXY to the web ports, or X-Forwarded-For if it is in proxy.web_networks. If it cannot, set proxy.web to false. If it is not a balancer, remove it from proxy.networks.") \
 	X(WEBMAIL_DOWN, "webmail-down", "WebmailDown", WARNING, SHARED, 1, 0, \
 	  "The webmail does not answer", \
 	  "Fix the cause that porcupinectl webmail show prints on its node, or run porcupinectl webmail disable.") \

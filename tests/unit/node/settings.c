@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "tests/unit/keel/suite.h"
-#include "tools/lib/keel/defaults.h"
 
 static int load(const char *text, struct node_settings *s, struct keel_buffer *error)
 {
@@ -174,9 +173,7 @@ START_TEST(row_is_consistent)
 		ck_assert_msg(row->flags & NODE_SETTING_SECRET, "%s", row->name);
 	if (row->flags & NODE_SETTING_SECRET)
 		ck_assert_msg(!(row->flags & (NODE_SETTING_FRONT | NODE_SETTING_ALIKE)), "%s", row->name);
-	/* A stored level applies without a restart, and its differences are shown. */
-	if (keel_defaults_vary(row))
-		ck_assert_msg(!row->restart && !(row->flags & NODE_SETTING_SECRET), "%s", row->name);
+	ck_assert_ptr_null(keel_retired_find(&node_settings_table, row->name));
 }
 END_TEST
 

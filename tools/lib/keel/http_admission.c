@@ -21,6 +21,7 @@ struct keel_http_peer {
 	TAILQ_ENTRY(keel_http_peer) link;
 	struct keel_http_admission *admission;
 	struct bufferevent *stream;
+	const struct evhttp *http;
 	struct evhttp *paused;                /* the server that accepts no more until this one is adopted, or NULL */
 	struct evhttp_connection *connection; /* NULL while it is fresh */
 	int fd;
@@ -154,7 +155,7 @@ static void peer_begin(struct keel_http_peer *peer)
 
 	peer->preamble = (struct keel_http_preamble){ peer->stream, .done = peer_on_preamble, .client = address };
 	if (policy->preamble_find)
-		peer->preamble.parse = policy->preamble_find(policy->arg, &address);
+		peer->preamble.parse = policy->preamble_find(policy->arg, peer->http, &address);
 	if (!peer_admit(peer) || !peer->preamble.parse)
 		return;
 	if (!keel_http_preamble_start(&peer->preamble))
@@ -245,7 +246,7 @@ struct bufferevent *keel_http_admission_watch(struct keel_http_admission *admiss
 
 	if (!peer)
 		return stream;
-	*peer = (struct keel_http_peer){ .admission = admission, .stream = stream };
+	*peer = (struct keel_http_peer){ .admission = admission, .stream = stream, .http = http };
 	/* libevent would otherwise accept the whole backlog first, and take every descriptor for a moment. */
 	if (++admission->fresh_count >= FRESH_MAX) {
 		peer->paused = http;

@@ -37,7 +37,8 @@ struct keel_http_policy {
 	void (*closing)(void *arg, enum keel_http_closure why, const char *address);
 	void *arg;
 	/* Optional. Returns the parser of the preamble in which that peer may name its client, or NULL. */
-	keel_http_preamble_parse_fn *(*preamble_find)(void *arg, const struct in6_addr *peer);
+	keel_http_preamble_parse_fn *(*preamble_find)(void *arg, const struct evhttp *http,
+						      const struct in6_addr *peer);
 };
 
 /* A response that its server follows to the end. */

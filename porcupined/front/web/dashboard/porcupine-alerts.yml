@@ -75,7 +75,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A retired setting has a value that no longer applies."
-          description: "Check that the present behaviour suits the site, and remove the setting as porcupinectl cluster settings says. porcupinectl problems has the details."
+          description: "Check that the present behaviour suits the site, and follow the warning of porcupinectl cluster settings. porcupinectl problems has the details."
       - alert: PorcupineSettingInactive
         expr: max by (job) (porcupined_problems{kind="setting-inactive"}) > 0
         labels: {severity: warning}
@@ -375,7 +375,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A balancer does not name its web clients."
-          description: "Let it send PROXY to the web ports, or X-Forwarded-For if it is in proxy.web_networks. porcupinectl problems has the details."
+          description: "Let it send PROXY to the web ports, or X-Forwarded-For if it is in proxy.web_networks. If it cannot, set proxy.web to false. If it is not a balancer, remove it from proxy.networks. porcupinectl problems has the details."
       - alert: PorcupineWebmailDown
         expr: max by (job) (porcupined_problems{kind="webmail-down"}) > 0
         labels: {severity: warning}

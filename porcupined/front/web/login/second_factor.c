@@ -93,7 +93,8 @@ void second_factor_serve(struct visit *visit)
 		mail_apps_show(visit);
 	if (enabled)
 		view_append(visit, "<p>A login to these pages needs a code from your authenticator app. To move to "
-				   "another device, turn the second factor off and on again.</p>" FORM_BEGIN FORM_INPUTS
+				   "another device, turn the second factor off and on again, and then protect "
+				   "your mail again on this page.</p>" FORM_BEGIN FORM_INPUTS
 				   "<div class=actions><button class=danger>Turn off</button></div></form>");
 	else
 		enrolment_show(visit, keel_buffer_text(&secret));

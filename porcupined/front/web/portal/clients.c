@@ -40,15 +40,19 @@ static const struct view_table servers = {
 
 void portal_clients_serve(struct visit *visit)
 {
-	json_auto_t *answer = NULL;
+	const char *password = "Your own, or an <a href=/app-passwords>app password</a>";
+	json_auto_t *answer = NULL, *factor = NULL;
 
 	if (!portal_begin(visit, "Mail apps"))
 		return;
+	factor = portal_query(visit, "user.totp.show", NULL);
+	if (view_holds(factor, "own_password=ending") || view_holds(factor, "own_password=refused"))
+		password = "An <a href=/app-passwords>app password</a>, because you have a second factor";
 	view_append(visit,
-		    "<p>Many apps need only your address and password. For the others, use these settings.</p>"
-		    "<dl class=card><dt>User name<dd><code>%s</code>"
-		    "<dt>Password<dd>Your own, or an <a href=/app-passwords>app password</a></dl>",
+		    "<p>Many apps need only your address and a password. For the others, use these settings.</p>"
+		    "<dl class=card><dt>User name<dd><code>%s</code><dt>Password<dd>",
 		    visit->principal.name);
+	keel_buffer_printf(&visit->body, "%s</dl>", password);
 	answer = portal_query(visit, "user.client.show", NULL);
 	view_table(visit, &servers, answer);
 	if (view_holds(answer, "profile"))
