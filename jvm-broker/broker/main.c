@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "jvm-broker/broker/broker.h"
+#include "jvm-broker/broker/central/originals.h"
 #include "jvm-broker/broker/check.h"
 #include "jvm-broker/broker/metrics.h"
 #include "tools/lib/keel/certificate.h"
@@ -172,6 +173,13 @@ static int serve(struct broker *b, struct keel_buffer *error)
 	return ret;
 }
 
+static int revocations_follow(struct broker *b, const struct broker_settings *settings, struct keel_buffer *error)
+{
+	if (!b->central || broker_mode(settings) != BROKER_MODE_ATTEST)
+		return 0;
+	return originals_revoke(&b->central->state, b->cache, error);
+}
+
 static int site_replace(struct broker *b, const struct broker_settings *settings, struct keel_buffer *error)
 {
 	struct site *site;
@@ -235,6 +243,8 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 		ret = releases_alloc(s, &b->releases, &error);
 	if (!ret && *s->central_path)
 		ret = central_alloc(s, &b->central, &error);
+	if (!ret)
+		ret = revocations_follow(b, s, &error);
 	ret = ret ?: site_new(s, NULL, &b->site, &error);
 	ret = ret
 		      ?: keel_worker_pool_new(keel_worker_pool_size(s->workers, sysconf(_SC_NPROCESSORS_ONLN)),
@@ -259,7 +269,9 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 
 	(void)old;
 	keel_buffer_init(&error, 0);
-	ret = server_reload_tls(b->server, &error) ?: site_replace(b, settings, &error);
+	ret = revocations_follow(b, settings, &error);
+	if (!ret)
+		ret = server_reload_tls(b->server, &error) ?: site_replace(b, settings, &error);
 	if (ret)
 		return failed("reload", ret, &error);
 	keel_service_status(service, "serving %s", b->site->upstream.from);
