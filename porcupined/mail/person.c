@@ -4,9 +4,9 @@
 #include <errno.h>
 
 #include "porcupined/mail/queue/queue.h"
-#include "porcupined/mail/value/kept.h"
+#include "tools/lib/keel/number.h"
 
-#define HOPS_MAX 16 /* an undelete can lead the site's records in a circle */
+#define HOPS_MAX 32 /* each rebuild of a site adds one, and an undelete can close a circle */
 
 static int account_find(struct mail *mail, const char *name, struct store_account *out)
 {
@@ -48,66 +48,63 @@ int person_of(struct mail *mail, const struct store_account *account, char out[A
 	return ret == -ENOENT ? 0 : ret;
 }
 
-static int successor_read(struct mail *mail, const struct store_account *site, const struct store_id *id,
-			  char out[ACCOUNT_REF_SIZE])
+int person_successor(struct mail *mail, const struct store_id *id, char out[ACCOUNT_REF_SIZE])
 {
 	char key[STORE_PROPERTY_KEY_MAX];
-	int ret;
+	struct store_account site;
+	int ret = account_find(mail, QUEUE_ADDRESS, &site);
 
+	if (ret)
+		return ret;
 	keel_hex_encode(id->octet, sizeof(id->octet), stpcpy(key, PERSON_SITE_KEY));
-	ret = ref_read(mail, site, key, out);
+	ret = ref_read(mail, &site, key, out);
 	if (ret != -ENOENT)
 		return ret;
 	keel_hex_encode(id->octet, sizeof(id->octet), stpcpy(key, PERSON_REVIVED_KEY));
-	return ref_read(mail, site, key, out);
+	return ref_read(mail, &site, key, out);
 }
 
-/* Follows the site's records to the first account with an address or, failing that, to the last removed one. */
+/* Follows the site's records to the first account that exists. */
 static int successor_find(struct mail *mail, const struct store_id *id, struct store_account *out)
 {
-	struct store_account site, next = { .id = *id };
-	int result = -ENOENT, ret = account_find(mail, QUEUE_ADDRESS, &site);
+	struct store_account next = { .id = *id };
 
-	for (unsigned hop = 0; !ret && hop < HOPS_MAX; hop++) {
+	for (unsigned hop = 0; hop < HOPS_MAX; hop++) {
 		char ref[ACCOUNT_REF_SIZE];
+		int ret = person_successor(mail, &next.id, ref);
 
-		ret = successor_read(mail, &site, &next.id, ref);
 		if (ret)
-			break;
-		ret = account_find(mail, ref, &next);
-		if (ret && ret != -ENOENT)
 			return ret;
-		if (!ret) {
-			*out = next;
-			result = 0;
-			if (!kept_account_is_name(next.address))
-				break;
-		}
+		ret = account_find(mail, ref, out);
+		if (ret != -ENOENT)
+			return ret;
 		account_ref_parse(ref, &next);
-		ret = 0;
 	}
-	return ret && ret != -ENOENT ? ret : result;
+	return -ENOENT;
 }
 
 int person_find(struct mail *mail, const char *ref, struct store_account *out)
 {
+	char person[ACCOUNT_REF_SIZE];
 	struct store_account own;
-	bool has_successor;
+	bool exists;
 	int ret;
 
 	if (!account_ref_parse(ref, &own))
 		return -ENOENT;
-	ret = successor_find(mail, &own.id, out);
+	ret = account_find(mail, ref, &own);
+	exists = !ret;
+	if (exists)
+		ret = person_of(mail, &own, person);
 	if (ret && ret != -ENOENT)
 		return ret;
-	has_successor = !ret;
-	if (has_successor && !kept_account_is_name(out->address))
-		return 0;
-	ret = account_find(mail, ref, &own);
-	if (ret)
-		return ret == -ENOENT && has_successor ? 0 : ret;
-	if (!has_successor || !kept_account_is_name(own.address))
-		*out = own;
+	/* An account that was undeleted beside its restored copy has left its person to that copy. */
+	if (!exists || strcmp(person, ref) != 0) {
+		ret = successor_find(mail, &own.id, out);
+		if (ret != -ENOENT || !exists)
+			return ret;
+	}
+	*out = own;
 	return 0;
 }
 

@@ -18,11 +18,13 @@
 /* Needs only the account's ID and bucket. An account that is gone counts as its own person. Returns 0 or -errno. */
 int person_of(struct mail *mail, const struct store_account *account, char out[ACCOUNT_REF_SIZE]);
 /*
- * Finds the present account for a person, or for a reference to any account that the person has had. That is a removed one
- * (see kept_account_is_name()) only if the person has none with an address. Returns 0, -ENOENT or another -errno.
+ * Finds the present account for a person, or for a reference to any account that the person has had. Returns 0, -ENOENT
+ * (also while the account is removed but kept) or another -errno.
  */
 int person_find(struct mail *mail, const char *ref, struct store_account *out);
 /* Whether the ID is that of the account, or of an account whose place it has taken. Returns 1, 0 or -errno. */
 int person_has_id(struct mail *mail, const struct store_account *account, const struct store_id *id);
+/* Reads which account has taken the place of the one with that ID. It may be gone too. Returns 0, -ENOENT or -errno. */
+int person_successor(struct mail *mail, const struct store_id *id, char out[ACCOUNT_REF_SIZE]);
 
 #endif
