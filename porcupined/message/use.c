@@ -73,3 +73,19 @@ uint32_t message_use_score(const struct message_use_claim *claim, uint64_t *scor
 		}
 	return 0;
 }
+
+uint32_t message_use_settle(const struct message_use_claim *claims, size_t n, size_t i)
+{
+	uint64_t own, other;
+	const uint32_t use = !claims[i].uses && claims[i].had_mail ? message_use_score(&claims[i], &own) : 0;
+	bool has_empty_rival = false;
+
+	for (size_t k = 0; use && k < n; k++) {
+		if (k == i || !(message_use_score(&claims[k], &other) & use))
+			continue;
+		if (other > own || (other == own && strcmp(claims[k].name, claims[i].name) < 0))
+			return 0;
+		has_empty_rival |= !claims[k].had_mail;
+	}
+	return has_empty_rival ? use : 0;
+}

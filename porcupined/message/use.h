@@ -7,6 +7,7 @@
 #define PORCUPINED_MESSAGE_USE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum message_use {
@@ -19,12 +20,17 @@ enum message_use {
 
 struct message_use_claim {
 	const char *name;
-	uint32_t uses;  /* enum message_use, given at its creation */
+	uint32_t uses;  /* enum message_use, given at its creation or by message_use_settle() */
 	uint64_t order; /* greater for a later creation */
 	bool had_mail, subscribed;
 };
 
 /* Returns the uses that the mailbox competes for, and its score if there are any. */
 uint32_t message_use_score(const struct message_use_claim *claim, uint64_t *score);
+/*
+ * A raised UIDNEXT makes every mailbox count as one that has had mail. Returns the use that claims[i] has by its name and
+ * could lose that way, or 0. The caller stores it with the mailbox before the raise.
+ */
+uint32_t message_use_settle(const struct message_use_claim *claims, size_t n, size_t i);
 
 #endif

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "porcupined/admin/backup/restore.h"
+#include "porcupined/message/use.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define SYSTEM_FLAGS ((1u << STORE_KEYWORD_SHIFT) - 1)
@@ -24,8 +25,9 @@ struct copier {
 	const struct store_account *account;
 	bool damaged_only;
 	bool whole, may_keep_uids;
-	struct keel_buffer mailboxes;  /* struct store_mailbox: the account's, at the start */
-	struct restore_match *matches; /* for each saved message */
+	struct keel_buffer mailboxes;     /* struct store_mailbox: the account's, at the start */
+	struct restore_match *matches;    /* for each saved message */
+	struct message_use_claim *claims; /* for each saved mailbox, if it may keep its UIDs */
 
 	struct store_mailbox target;
 	struct restore_batch batch;
@@ -36,6 +38,7 @@ static void copier_free(struct copier *copier)
 	restore_batch_exit(&copier->batch);
 	keel_buffer_free(&copier->mailboxes);
 	free(copier->matches);
+	free(copier->claims);
 	free(copier);
 }
 
@@ -216,11 +219,41 @@ static bool target_find(struct copier *copier, const struct store_saved_mailbox 
 	return found;
 }
 
+static int claims_load(struct copier *copier)
+{
+	const struct store_saved_account *saved = copier->saved;
+
+	copier->claims = calloc(saved->n_mailboxes + 1, sizeof(*copier->claims));
+	if (!copier->claims)
+		return -ENOMEM;
+	for (size_t i = 0; i < saved->n_mailboxes; i++) {
+		struct message_use_claim *claim = &copier->claims[i];
+
+		claim->name = saved->mailboxes[i].name;
+		claim->uses = saved->mailboxes[i].uses;
+		claim->had_mail = saved->mailboxes[i].uidnext > 1;
+		if (!message_use_score(claim, &(uint64_t){ 0 }))
+			continue;
+		for (size_t k = 0; k < saved->n_subscriptions; k++)
+			claim->subscribed |= !strcmp(saved->subscriptions[k], claim->name);
+	}
+	return 0;
+}
+
+static uint32_t mailbox_uses(const struct copier *copier, const struct store_saved_mailbox *saved)
+{
+	if (saved->uses || !copier->claims)
+		return saved->uses;
+	return message_use_settle(copier->claims, copier->saved->n_mailboxes,
+				  (size_t)(saved - copier->saved->mailboxes));
+}
+
 static int target_create(struct copier *copier, const struct store_saved_mailbox *saved)
 {
-	struct mail_submit create = {
-		.command = MAIL_MAILBOX_CREATE, .account = copier->account, .name = saved->name, .uses = saved->uses
-	};
+	struct mail_submit create = { .command = MAIL_MAILBOX_CREATE,
+				      .account = copier->account,
+				      .name = saved->name,
+				      .uses = mailbox_uses(copier, saved) };
 	int ret = restore_submit(copier->restore, &create);
 
 	copier->target = (struct store_mailbox){ .id = create.mailbox, .uidnext = 1 };
@@ -284,6 +317,8 @@ static int copier_run(struct copier *copier)
 		ret = mailbox_note(&(struct store_mailbox){ .name = "INBOX" }, &copier->mailboxes);
 	else
 		ret = admin_list(copier->mail, &list);
+	if (!ret && copier->may_keep_uids)
+		ret = claims_load(copier);
 	if (!ret)
 		ret = restore_match(restore, saved, copier->account, (const void *)copier->mailboxes.data,
 				    copier->mailboxes.len / sizeof(struct store_mailbox), copier->matches);

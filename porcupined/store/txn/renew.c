@@ -6,9 +6,11 @@
 #include "porcupined/store/txn/renew.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <time.h>
 
+#include "porcupined/message/use.h"
 #include "porcupined/store/state.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
@@ -28,6 +30,7 @@ struct renewal {
 	uint32_t uid_gap;  /* not 0: a mailbox that can skip this many UIDs keeps its UIDVALIDITY */
 	uint32_t greatest; /* UIDVALIDITY assigned */
 	uint64_t mailboxes;
+	size_t pending; /* mailboxes in txn */
 };
 
 static int renewal_change_mailbox(struct renewal *renewal, const struct store_mailbox *mailbox)
@@ -43,24 +46,70 @@ static int renewal_change_mailbox(struct renewal *renewal, const struct store_ma
 	return txn_mailbox_put(renewal->txn, renewal->account, &renewed);
 }
 
-static int renewal_add_mailbox(const struct store_mailbox *mailbox, void *arg)
-{
-	struct renewal *renewal = arg;
-	int r = renewal->txn ? 0 : store_txn_new(renewal->store, &renewal->txn);
+struct claims {
+	struct message_use_claim *rows;
+	size_t n;
+};
 
-	if (!r)
-		r = renewal_change_mailbox(renewal, mailbox);
-	if (!r && ++renewal->mailboxes % RECORDS_PER_COMMIT == 0)
-		r = store_commit_wait(renewal->store, &renewal->txn);
+static int claim_note_subscription(const char *name, void *arg)
+{
+	const struct claims *claims = arg;
+
+	for (size_t i = 0; i < claims->n; i++)
+		claims->rows[i].subscribed |= !strcmp(claims->rows[i].name, name);
+	return 0;
+}
+
+static int renewal_settle_uses(struct renewal *renewal, const struct store_mailbox *mailboxes, size_t n)
+{
+	KEEL_AUTO_FREE struct message_use_claim *claims = calloc(n + 1, sizeof(*claims));
+	int r;
+
+	if (!claims)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		claims[i] = (struct message_use_claim){ .name = mailboxes[i].name,
+							.uses = mailboxes[i].uses,
+							.order = mailboxes[i].uses_lsn,
+							.had_mail = mailboxes[i].uidnext > 1 };
+	r = store_each_subscription(renewal->store, &renewal->account->id, claim_note_subscription,
+				    &(struct claims){ claims, n });
+	for (size_t i = 0; !r && i < n; i++) {
+		const uint32_t use = message_use_settle(claims, n, i);
+
+		if (use)
+			r = store_txn_attribute(renewal->txn, renewal->account, &mailboxes[i].id, STORE_ATTRIBUTE_USES,
+						use);
+	}
 	return r;
+}
+
+static int mailbox_collect(const struct store_mailbox *mailbox, void *rows)
+{
+	return keel_buffer_append(rows, mailbox, sizeof(*mailbox));
 }
 
 static int renewal_add_account(const struct store_account *account, void *arg)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rows = { 0 };
 	struct renewal *renewal = arg;
+	int r = store_each_mailbox(renewal->store, &account->id, mailbox_collect, &rows);
+	const struct store_mailbox *mailboxes = (const void *)rows.data;
+	const size_t n = rows.len / sizeof(*mailboxes);
 
 	renewal->account = account;
-	return store_each_mailbox(renewal->store, &account->id, renewal_add_mailbox, renewal);
+	if (!r && n && !renewal->txn)
+		r = store_txn_new(renewal->store, &renewal->txn);
+	if (!r && renewal->uid_gap)
+		r = renewal_settle_uses(renewal, mailboxes, n);
+	for (size_t i = 0; !r && i < n; i++)
+		r = renewal_change_mailbox(renewal, &mailboxes[i]);
+	renewal->mailboxes += n;
+	renewal->pending += n;
+	if (r || renewal->pending < RECORDS_PER_COMMIT)
+		return r;
+	renewal->pending = 0;
+	return store_commit_wait(renewal->store, &renewal->txn);
 }
 
 static struct renewal renewal_init(struct store *store)
