@@ -5,7 +5,7 @@ $(eval $(call fuzzer,mail_request,tests/fuzz/mail_request.c $(store_SRCS) porcup
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor disk heap log metric pages thread workqueue),$(store_PKGS) libidn2 libsystemd,-lunistring))
 $(eval $(call fuzzer,front_request,tests/fuzz/front_request.c $(patsubst %,porcupined/daemon/fronts/%.c,needs rights) \
 	porcupined/link/link.c porcupined/mail/mirror.c porcupined/mail/share/share.c tools/lib/keel/credential.c \
-	$(MAIL_WIRE) porcupined/mail/codec.c $(patsubst %,porcupined/mail/value/%.c,address query) \
+	$(MAIL_WIRE) porcupined/mail/codec.c $(patsubst %,porcupined/mail/value/%.c,address property_kind query) \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor pages),libcrypto libidn2,-lunistring))
 $(eval $(call fuzzer,front_session,tests/fuzz/front_session.c porcupined/link/session.c porcupined/mail/codec.c \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor),,))

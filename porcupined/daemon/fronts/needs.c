@@ -2,21 +2,14 @@
 #include <string.h>
 
 #include "porcupined/daemon/fronts/rights.h"
-#include "porcupined/mail/script/script.h"
+#include "porcupined/mail/value/property_kind.h"
 #include "tools/lib/keel/utf8.h"
 
-#define LIST_KEY "list/"
-#define SITE_COUNTER_KEY "list/replies/" /* in the queue's account */
 #define FLAG_RIGHTS (SHARE_SEEN | SHARE_WRITE | SHARE_DELETE_MESSAGES)
 
 static bool ids_differ(const struct store_id *a, const struct store_id *b)
 {
 	return memcmp(a, b, sizeof(*a)) != 0;
-}
-
-static bool key_begins(const char *key, const char *prefix)
-{
-	return !strncmp(key, prefix, strlen(prefix));
 }
 
 bool rights_name_is_text(const char *name)
@@ -57,9 +50,8 @@ static const char *list_need(const struct mail_list *list, struct need *need)
 	case MAIL_LIST_PROPERTIES:
 	case MAIL_LIST_KEYS:
 		need->is_own = true;
-		if (key_begins(list->key, SCRIPT_KEY_PREFIX) || key_begins(list->key, SCRIPT_KEY_ACTIVE))
-			return NULL;
-		return key_begins(list->key, SHARE_CHOICE_KEY) ? NULL : "another property";
+		return property_may_read(PROPERTY_FRONT_USER, PROPERTY_OF_ACCOUNT, list->key) ? NULL
+											      : "another property";
 	default:
 		return "a listing of the site";
 	}
@@ -147,7 +139,7 @@ static const char *update_need(const struct mail_submit *submit, struct need *ne
 {
 	need->is_own = true;
 	for (size_t i = 0; i < submit->n_properties; i++)
-		if (!key_begins(submit->properties[i].property.key, SHARE_CHOICE_KEY))
+		if (!property_may_write(PROPERTY_FRONT_USER, PROPERTY_OF_ACCOUNT, submit->properties[i].property.key))
 			return "a change of another property";
 	return NULL;
 }
@@ -212,13 +204,14 @@ const char *rights_mail_need(const union mail_request *request, struct need *nee
 /* ---- jobs ---- */
 
 /* Returns false if no job may use that property. */
-static bool list_key_need(const char *key, const struct store_account *account, struct need *need)
+static bool list_key_need(bool (*may_use)(enum property_front front, enum property_owner owner, const char *key),
+			  const char *key, const struct store_account *account, struct need *need)
 {
-	if (!key_begins(key, SITE_COUNTER_KEY)) {
-		need->account = &account->id;
-		need->is_own = true;
-	}
-	return key_begins(key, LIST_KEY);
+	if (may_use(PROPERTY_FRONT_JOB, PROPERTY_OF_SITE, key))
+		return true;
+	need->account = &account->id;
+	need->is_own = true;
+	return may_use(PROPERTY_FRONT_JOB, PROPERTY_OF_ACCOUNT, key);
 }
 
 static const char *job_update_need(const struct rights *rights, const struct mail_submit *update, struct need *need)
@@ -226,7 +219,7 @@ static const char *job_update_need(const struct rights *rights, const struct mai
 	if (update->n_edits || update->reports || update->keep_seconds)
 		return "a command with messages or accounts";
 	for (size_t i = 0; i < update->n_properties; i++)
-		if (!list_key_need(update->properties[i].property.key, update->account, need))
+		if (!list_key_need(property_may_write, update->properties[i].property.key, update->account, need))
 			return "a change of another property";
 	if (update->n_messages || update->n_deliveries)
 		need->account = &update->account->id;
@@ -251,7 +244,8 @@ const char *rights_job_need(const struct rights *rights, const union mail_reques
 		return NULL;
 	if (request->call.op != MAIL_OP_LIST || !list_is_of_properties(list) || !list->account)
 		return rights_mail_need(request, need);
-	return !list->query && list_key_need(list->key, list->account, need) ? NULL : "another property";
+	return !list->query && list_key_need(property_may_read, list->key, list->account, need) ? NULL
+												: "another property";
 }
 
 bool rights_name_entry(const struct need *need, const struct store_id *queue, const struct store_message *entry)

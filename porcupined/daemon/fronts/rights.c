@@ -3,32 +3,12 @@
 
 #include <string.h>
 
-#include "porcupined/mail/queue/limit.h"
 #include "porcupined/mail/queue/queue.h"
-#include "porcupined/mail/script/script.h"
-#include "porcupined/mail/value/senders.h"
+#include "porcupined/mail/value/property_kind.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PATH_TEXT_MAX 2048
 #define FRONT_FIELDS_MAX (64u << 10) /* bytes that a reader puts in front of a body */
-
-/* The properties of an account that its scripts need, by the start of their keys. */
-static const struct property_right {
-	const char *prefix;
-	bool may_write;
-} property_rights[] = {
-	{ SCRIPT_KEY_ACTIVE, false }, { SCRIPT_KEY_PREFIX, false }, { QUEUE_LIMIT_KEY, false },
-	{ SCRIPT_KEY_TESTED, true },  { "sieve/error/", true },     { "sieve/sent", true },
-	{ SENDERS_INDEX_KEY, false },
-};
-
-static bool property_is_allowed(const char *key, bool writes)
-{
-	for (size_t i = 0; i < KEEL_COUNT(property_rights); i++)
-		if (!strncmp(key, property_rights[i].prefix, strlen(property_rights[i].prefix)))
-			return property_rights[i].may_write || !writes;
-	return false;
-}
 
 /* The queue's account holds the site's keys, and hidden ones hold the mail of others. */
 static bool account_is_internal(const struct rights *rights, const struct store_id *id)
@@ -73,7 +53,7 @@ static const char *list_check(const struct rights *rights, const union mail_requ
 		return NULL;
 	if (list->kind != MAIL_LIST_PROPERTY && list->kind != MAIL_LIST_PROPERTIES)
 		return "a listing of messages";
-	return property_is_allowed(list->key, false) ? NULL : "another property";
+	return property_may_read(PROPERTY_FRONT_DELIVERY, PROPERTY_OF_ACCOUNT, list->key) ? NULL : "another property";
 }
 
 static const char *delivery_check(const struct rights *rights, const struct store_delivery *delivery,
@@ -118,7 +98,8 @@ static const char *update_check(const struct rights *rights, const struct mail_s
 	if (account_is_internal(rights, &update->account->id))
 		return "an update of an internal account";
 	for (size_t i = 0; i < update->n_properties; i++)
-		if (update->properties[i].remove || !property_is_allowed(update->properties[i].property.key, true))
+		if (update->properties[i].remove || !property_may_write(PROPERTY_FRONT_DELIVERY, PROPERTY_OF_ACCOUNT,
+									update->properties[i].property.key))
 			return "a change of another property";
 	return NULL;
 }
