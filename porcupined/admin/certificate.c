@@ -215,8 +215,8 @@ static int lease_await(struct acme_round *round)
 	const struct admin *admin = round->admin;
 	int ret;
 
-	acme_lease_init(&round->lease);
-	while ((ret = acme_lease_take(admin->mail, &round->lease)) == -EBUSY) {
+	lease_init(&round->lease, &acme_lease, admin->mail);
+	while ((ret = acme_lease_take(&round->lease)) == -EBUSY) {
 		if (admin->progress(0, 0, admin->arg))
 			return -ECANCELED;
 		usleep(LEASE_POLL_US);
@@ -236,7 +236,7 @@ static int round_attempt(struct acme_round *round, json_t *account)
 		acme_names_survey(round->acme, true);
 		ret = acme_round_run(round);
 	}
-	acme_lease_release(round->admin->mail, &round->lease);
+	lease_release(&round->lease);
 	return ret;
 }
 

@@ -7,7 +7,7 @@
 #include "porcupined/admin/domain/domain_end.h"
 #include "porcupined/admin/listing.h"
 #include "porcupined/mail/cluster_clock.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -186,20 +186,14 @@ ADMIN_RUN(admin_history)
 	json_auto_t *answer = json_pack("{s:[], s:I}", "changes", "period", (json_int_t)admin->history_seconds);
 	struct reading reading = { admin, .after = member_text(request, "after"), .text = member_text(request, "text"),
 				   .entries = entries };
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = &reading.holder,
-				  .key = reading.prefix,
-				  .each_property = entry_collect,
-				  .arg = &reading };
 	uint32_t limit = ROWS_DEFAULT;
 	int ret = listing_limit_parse(request, &limit, error);
 
 	if (!ret)
 		ret = ring_choose(&reading, request, error);
-	if (!ret && !reading.of_account)
-		ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &reading.holder);
 	if (!ret)
-		ret = admin_list(admin->mail, &list);
+		ret = property_list(properties_of(admin->mail, reading.of_account ? &reading.holder : NULL),
+				    reading.prefix, entry_collect, &reading);
 	if (!ret)
 		ret = page_fill(&reading, limit, answer);
 	if (ret)

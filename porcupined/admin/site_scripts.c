@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/script/script.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
@@ -29,12 +30,7 @@ enum site_scripts_state site_scripts_check(struct mail *mail, const char *addres
 	struct store_account account;
 	size_t scripts = 0;
 	struct mail_account find = { .call.timeout_ms = TIMEOUT_MS, .address = canonical, .account = &account };
-	struct mail_list list = { .call.timeout_ms = TIMEOUT_MS,
-				  .kind = MAIL_LIST_KEYS,
-				  .account = &account,
-				  .key = SCRIPT_KEY_PREFIX,
-				  .each_property = script_count,
-				  .arg = &scripts };
+	const struct properties own = { .mail = mail, .account = &account, .timeout_ms = TIMEOUT_MS };
 
 	if (!*address)
 		return SITE_SCRIPTS_GOOD;
@@ -46,7 +42,7 @@ enum site_scripts_state site_scripts_check(struct mail *mail, const char *addres
 	if (find.call.error)
 		return SITE_SCRIPTS_UNKNOWN;
 	/* A new account may have taken the address, as in a synchronization. */
-	if (admin_list(mail, &list))
+	if (property_list_keys(own, SCRIPT_KEY_PREFIX, script_count, &scripts))
 		return SITE_SCRIPTS_UNKNOWN;
 	return scripts ? SITE_SCRIPTS_GOOD : SITE_SCRIPTS_NO_SCRIPT;
 }

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "porcupined/admin/rename/link.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/share/share.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/mail/value/directory_id.h"
@@ -131,39 +131,13 @@ int admin_submit(struct mail *mail, struct mail_submit *request)
 
 int admin_property_edit(struct mail *mail, const struct store_account *account, const struct store_property_edit *edit)
 {
-	struct mail_submit update = {
-		.command = MAIL_UPDATE, .account = account, .properties = edit, .n_properties = 1
-	};
-
-	return admin_submit(mail, &update);
-}
-
-struct property_value {
-	struct keel_buffer *value;
-	uint64_t *lsn;
-};
-
-static int property_take(const struct store_property *property, void *arg)
-{
-	const struct property_value *out = arg;
-
-	*out->lsn = property->lsn;
-	return keel_buffer_append(out->value, property->value, property->len);
+	return property_edit(properties_of(mail, account), edit, 1);
 }
 
 int admin_property_read(struct mail *mail, const struct store_account *account, const char *key,
 			struct keel_buffer *value, uint64_t *lsn)
 {
-	struct property_value out = { value, lsn };
-	struct mail_list list = {
-		.kind = MAIL_LIST_PROPERTY, .account = account, .key = key, .each_property = property_take, .arg = &out
-	};
-	int ret;
-
-	*lsn = 0;
-	keel_buffer_clear(value);
-	ret = admin_list(mail, &list);
-	return ret == -ENOENT ? 0 : ret;
+	return property_read(properties_of(mail, account), key, value, lsn);
 }
 
 bool admin_property_is_current(struct mail *mail, const struct store_account *account,
@@ -183,15 +157,7 @@ bool admin_property_is_current(struct mail *mail, const struct store_account *ac
 
 int admin_site_account(struct mail *mail, struct store_account *out)
 {
-	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, { .flags = STORE_ACCOUNT_DISABLED, .address = QUEUE_ADDRESS } };
-	int ret = admin_account_find(mail, QUEUE_ADDRESS, out);
-
-	if (ret != -ENOENT)
-		return ret;
-	ret = admin_submit(mail, &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
-	if (ret && ret != -EEXIST)
-		return ret;
-	return admin_account_find(mail, QUEUE_ADDRESS, out);
+	return mail_site_open(mail, out);
 }
 
 int admin_forwarding_prepare(struct mail *mail)

@@ -12,6 +12,8 @@
 #define WEB_RESET_KEY "reset"
 #define WEB_RECORD_TIMEOUT_MS 15000 /* outlasts the election of a leader */
 
+/* In all calls for records, the account NULL is the site. */
+
 /* Sets *record, which is empty if the property is absent. Returns 0 or -errno. */
 int web_record_read(struct mail *mail, const struct store_account *account, const char *key, json_t **record);
 /*

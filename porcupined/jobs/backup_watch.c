@@ -12,7 +12,7 @@
 #include "porcupined/cluster/member/membership/safety.h"
 #include "porcupined/jobs/backup_record.h"
 #include "porcupined/jobs/problem/problem_watch.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/node/metrics.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -33,12 +33,6 @@ static struct record_copy {
 	bool node_has_left;     /* the one with the last good backup */
 	bool schedule_has_left; /* the node of the scheduled backups, which a manual one does not replace */
 } copy;
-
-struct stored_record {
-	struct store_account site;
-	struct backup_record record;
-	uint64_t lsn;
-};
 
 static struct record_copy copy_get(void)
 {
@@ -88,74 +82,37 @@ static void copy_set(struct node *node, const struct backup_record *record)
 
 /* ---- the stored record ---- */
 
-static int stored_decode(const struct store_property *property, void *arg)
+static int record_change(struct property_draft *draft, void *node)
 {
-	json_auto_t *object = json_loadb(property->value, property->len, 0, NULL);
-	struct stored_record *stored = arg;
+	json_auto_t *stored = draft->value.len ? json_loadb((const char *)draft->value.data, draft->value.len, 0, NULL)
+					       : NULL;
+	const struct backup_report *reports = (const void *)unsaved.data;
+	struct backup_record record = backup_record_decode(stored);
+	KEEL_AUTO_FREE char *text = NULL;
+	json_auto_t *changed = NULL;
 
-	stored->record = backup_record_decode(object);
-	stored->lsn = property->lsn;
-	return 0;
-}
+	for (size_t i = 0; i < unsaved.len / sizeof(*reports); i++) {
+		const json_int_t latest = MAX(record.time, record.failed);
 
-static int stored_read(struct mail *mail, struct stored_record *stored)
-{
-	struct mail_account find = { .call.timeout_ms = CALL_TIMEOUT_MS,
-				     .address = QUEUE_ADDRESS,
-				     .account = &stored->site };
-	struct mail_list list = { .call.timeout_ms = CALL_TIMEOUT_MS,
-				  .kind = MAIL_LIST_PROPERTY,
-				  .account = &stored->site,
-				  .key = RECORD_KEY,
-				  .each_property = stored_decode,
-				  .arg = stored };
-	int ret;
-
-	mail_account(mail, &find);
-	if (find.call.error)
-		return find.call.error;
-	ret = admin_list(mail, &list);
-	return ret == -ENOENT ? 0 : ret;
-}
-
-static int stored_write(struct mail *mail, const struct stored_record *stored)
-{
-	json_auto_t *object = backup_record_encode(&stored->record);
-	KEEL_AUTO_FREE char *text = json_dumps(object, JSON_COMPACT);
-	struct store_property_edit edit = { .property = { .key = RECORD_KEY, .value = text, .lsn = stored->lsn },
-					    .condition = stored->lsn ? STORE_IF_SAME : STORE_IF_ABSENT };
-	struct mail_submit update = { .call.timeout_ms = CALL_TIMEOUT_MS,
-				      .command = MAIL_UPDATE,
-				      .account = &stored->site,
-				      .properties = &edit,
-				      .n_properties = 1 };
-
-	if (!text)
-		return -ENOMEM;
-	edit.property.len = strlen(text);
-	return admin_submit(mail, &update);
+		/* Another node has made a backup while this report waited. A time in the future is a clock's fault. */
+		if (reports[i].ended < latest && latest <= time(NULL))
+			continue;
+		backup_record_apply(&record, &reports[i]);
+	}
+	copy_set(node, &record);
+	draft->is_unchanged = !unsaved.len;
+	changed = backup_record_encode(&record);
+	text = json_dumps(changed, JSON_COMPACT);
+	keel_buffer_clear(&draft->value);
+	return text ? keel_buffer_puts(&draft->value, text) : -ENOMEM;
 }
 
 /* Refreshes the copy, and stores the unsaved reports. The caller holds sync_lock. */
 static int record_sync(struct node *node)
 {
-	const struct backup_report *reports = (const void *)unsaved.data;
-	struct stored_record stored = { 0 };
-	int ret = stored_read(node->mail, &stored);
+	const struct properties site = { .mail = node->mail, .timeout_ms = CALL_TIMEOUT_MS };
+	const int ret = property_change(site, RECORD_KEY, record_change, node);
 
-	if (ret)
-		return ret;
-	for (size_t i = 0; i < unsaved.len / sizeof(*reports); i++) {
-		const json_int_t latest = MAX(stored.record.time, stored.record.failed);
-
-		/* Another node has made a backup while this report waited. A time in the future is a clock's fault. */
-		if (reports[i].ended < latest && latest <= time(NULL))
-			continue;
-		backup_record_apply(&stored.record, &reports[i]);
-	}
-	copy_set(node, &stored.record);
-	if (unsaved.len)
-		ret = stored_write(node->mail, &stored);
 	if (!ret)
 		keel_buffer_free(&unsaved);
 	return ret;

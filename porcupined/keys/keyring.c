@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "porcupined/mail/mail.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/cursor.h"
 #include "tools/lib/keel/log.h"
@@ -197,20 +197,15 @@ static int property_collect(const struct store_property *property, void *image)
 }
 
 /* Appends the stamp or all properties to an empty image. */
-static int image_fetch(struct mail *mail, enum mail_list_kind kind, struct keel_buffer *image)
+static int image_fetch(struct mail *mail, bool is_whole, struct keel_buffer *image)
 {
-	struct store_account account;
-	struct mail_account find = { { .timeout_ms = CALL_TIMEOUT_MS }, QUEUE_ADDRESS, &account };
-	struct mail_list list = { { .timeout_ms = CALL_TIMEOUT_MS }, kind,        &account, .key = DKIM_PROPERTY,
-				  .each_property = property_collect, .arg = image };
-	int ret;
+	const struct properties site = { .mail = mail, .timeout_ms = CALL_TIMEOUT_MS };
 
 	if (keel_buffer_puts(image, FILE_MAGIC))
 		return -ENOMEM;
-	if (mail_account(mail, &find) == MAIL_DONE)
-		mail_list(mail, &list);
-	ret = find.call.error ? find.call.error : list.call.error;
-	return ret == -ENOENT ? 0 : ret;
+	if (is_whole)
+		return property_list(site, DKIM_PROPERTY, property_collect, image);
+	return property_visit(site, DKIM_PROPERTY, property_collect, image);
 }
 
 /* The stamp's name sorts first, so it begins the image. */
@@ -226,11 +221,11 @@ static int keyring_fetch(struct keyring *keyring)
 {
 	static struct keel_log_limit limit = { .burst = 1, .interval = 600 };
 	KEEL_CLEANUP(copy_free) struct keyring_copy copy = { 0 };
-	int ret = image_fetch(keyring->mail, MAIL_LIST_PROPERTY, &copy.image);
+	int ret = image_fetch(keyring->mail, false, &copy.image);
 
 	if (!ret && !keyring_has_stamp(keyring, &copy.image)) {
 		copy.image.len = 0;
-		ret = image_fetch(keyring->mail, MAIL_LIST_PROPERTIES, &copy.image);
+		ret = image_fetch(keyring->mail, true, &copy.image);
 		if (!ret)
 			ret = keyring_install(keyring, &copy);
 		keyring->saved &= ret != 0;

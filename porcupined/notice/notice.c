@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/confined_task.h"
@@ -91,22 +92,13 @@ static int notice_commit(const struct rules *rules, const struct notice *notice,
 	return post.text ? notice_post_await(&post) : -ENOMEM;
 }
 
-static int property_ignore(const struct store_property *property, void *arg)
-{
-	return 0;
-}
-
 int notice_is_sent(struct node *node, const struct store_account *account, const char *key, bool synced)
 {
-	struct mail_list list = { .call.synced = synced,
-				  .kind = MAIL_LIST_PROPERTY,
-				  .account = account,
-				  .key = key,
-				  .each_property = property_ignore };
+	const struct properties properties = { .mail = node->mail, .account = account, .synced = synced };
+	uint64_t lsn;
+	const int ret = property_read(properties, key, NULL, &lsn);
 
-	if (mail_list(node->mail, &list) == MAIL_DONE)
-		return 1;
-	return list.call.error == -ENOENT ? 0 : list.call.error;
+	return ret ? ret : lsn != 0;
 }
 
 int notice_send(struct node *node, const struct rules *rules, const struct notice *notice)

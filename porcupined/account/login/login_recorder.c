@@ -8,7 +8,7 @@
 
 #include "porcupined/account/login_history.h"
 #include "porcupined/account/login/user.h"
-#include "porcupined/mail/mail.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/node/node.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
@@ -16,7 +16,6 @@
 
 #define THREADS 4
 #define WAITING_MAX 4096
-#define ATTEMPTS_MAX 16  /* each that fails has lost to another login */
 #define TIMEOUT_MS 20000 /* outlasts an election */
 #define MARKS (1u << 16)
 #define MARK_SECONDS 600
@@ -29,11 +28,6 @@ struct recording {
 	uint64_t mark;
 };
 
-struct stored_history {
-	struct login_history history;
-	uint64_t lsn; /* 0: there is none */
-};
-
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* for workers, against the stop */
 static struct keel_worker_pool *_Atomic workers;
 static _Atomic bool is_enabled;
@@ -41,44 +35,16 @@ static struct node *recorder_node;
 /* Hashes of the logins of the last minutes, so that a client which polls costs no call. */
 static _Atomic uint64_t marks[MARKS];
 
-static int history_take(const struct store_property *property, void *arg)
+static int history_change(struct property_draft *draft, void *record)
 {
-	struct stored_history *stored = arg;
+	struct login_history history = { 0 };
 
-	login_history_parse(&stored->history, property->value, property->len, (uint64_t)time(NULL));
-	stored->lsn = property->lsn;
-	return 0;
-}
-
-static int recording_try(const struct recording *recording)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
-	struct stored_history stored = { 0 };
-	struct store_property_edit edit = { 0 };
-	struct mail_list list = { .call.timeout_ms = TIMEOUT_MS,
-				  .kind = MAIL_LIST_PROPERTY,
-				  .account = &recording->account,
-				  .key = LOGIN_HISTORY_KEY,
-				  .each_property = history_take,
-				  .arg = &stored };
-	struct mail_submit update = { .call.timeout_ms = TIMEOUT_MS,
-				      .command = MAIL_UPDATE,
-				      .account = &recording->account,
-				      .properties = &edit,
-				      .n_properties = 1 };
-
-	mail_list(recording->mail, &list);
-	if (list.call.error && list.call.error != -ENOENT)
-		return list.call.error;
-	if (!login_history_add(&stored.history, &recording->record))
-		return 0;
-	if (login_history_format(&stored.history, &value))
-		return -ENOMEM;
-	edit.property = (struct store_property){ LOGIN_HISTORY_KEY, value.data, value.len,
-						 stored.history.rows[0].time + LOGIN_HISTORY_SECONDS, stored.lsn };
-	edit.condition = stored.lsn ? STORE_IF_SAME : STORE_IF_ABSENT;
-	mail_submit(recording->mail, &update);
-	return update.call.error;
+	if (draft->value.len)
+		login_history_parse(&history, (const char *)draft->value.data, draft->value.len, (uint64_t)time(NULL));
+	draft->is_unchanged = !login_history_add(&history, record);
+	draft->expires = history.rows[0].time + LOGIN_HISTORY_SECONDS;
+	keel_buffer_clear(&draft->value);
+	return login_history_format(&history, &draft->value) ? -ENOMEM : 0;
 }
 
 /* The client's next login tries again. */
@@ -93,11 +59,12 @@ static void recording_fail(const struct recording *recording, const char *why)
 
 static void recording_run(struct keel_worker_job *job)
 {
-	const struct recording *recording = KEEL_CONTAINER_OF(job, struct recording, job);
-	int ret = -ESTALE;
+	struct recording *recording = KEEL_CONTAINER_OF(job, struct recording, job);
+	const struct properties own = { .mail = recording->mail,
+					.account = &recording->account,
+					.timeout_ms = TIMEOUT_MS };
+	const int ret = property_change(own, LOGIN_HISTORY_KEY, history_change, &recording->record);
 
-	for (unsigned i = 0; i < ATTEMPTS_MAX && (ret == -ESTALE || ret == -EEXIST); i++)
-		ret = recording_try(recording);
 	/* -ENOENT: the account has been removed meanwhile. */
 	if (ret && ret != -ENOENT)
 		recording_fail(recording, strerror(-ret));

@@ -6,6 +6,7 @@
 #include "porcupined/admin/directory/sync.h"
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/property.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -70,29 +71,24 @@ int sync_names_store(const struct sync *sync, const struct plan *plan, const str
 {
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { NULL };
 	struct store_property_edit *edits = keel_arena_zeroed(&arena, BATCH_NAMES, sizeof(*edits));
-	struct mail_submit update = { .command = MAIL_UPDATE, .account = &sync->lease.queue, .properties = edits };
+	const struct properties site = properties_of_site(sync->admin->mail);
 	json_auto_t *stored = json_object(), *names = json_object();
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = update.account,
-				  .key = DISPLAY_NAME_ENTRY_KEY,
-				  .each_property = name_collect,
-				  .arg = stored };
-	int ret = edits ? admin_list(sync->admin->mail, &list) : -ENOMEM;
+	int ret = edits ? property_list(site, DISPLAY_NAME_ENTRY_KEY, name_collect, stored) : -ENOMEM;
+	size_t n = 0;
 
 	if (!ret)
 		ret = names_compare(plan, listing, stored, names);
 	for (void *at = json_object_iter(names); !ret && at;) {
 		const json_t *name = json_object_iter_value(at);
 
-		edits[update.n_properties++] = (struct store_property_edit){
-			{ json_object_iter_key(at), json_string_value(name) ?: "", json_string_length(name) },
-			.remove = json_is_null(name)
-		};
+		edits[n++] = (struct store_property_edit){ { json_object_iter_key(at), json_string_value(name) ?: "",
+							     json_string_length(name) },
+							   .remove = json_is_null(name) };
 		at = json_object_iter_next(names, at);
-		if (at && update.n_properties < BATCH_NAMES)
+		if (at && n < BATCH_NAMES)
 			continue;
-		ret = admin_submit(sync->admin->mail, &update);
-		update.n_properties = 0;
+		ret = property_edit(site, edits, n);
+		n = 0;
 	}
 	return ret;
 }

@@ -12,17 +12,13 @@
 
 int provision_skipped_read(struct mail *mail, json_t **causes)
 {
-	struct store_account site;
-	const int ret = admin_site_account(mail, &site);
-
-	return ret ? ret : web_record_read(mail, &site, SKIPPED_KEY, causes);
+	return web_record_read(mail, NULL, SKIPPED_KEY, causes);
 }
 
 int sync_skipped_store(const struct sync *sync, const struct plan *plan)
 {
 	json_auto_t *causes = json_object(), *stored = NULL;
 	struct mail *mail = sync->admin->mail;
-	struct store_account site;
 	size_t n;
 	const struct plan_change *skips = plan_changes_get(plan, PLAN_SKIP, &n);
 	int ret = provision_skipped_read(mail, &stored);
@@ -35,6 +31,5 @@ int sync_skipped_store(const struct sync *sync, const struct plan *plan)
 	}
 	if (ret || json_equal(causes, stored))
 		return ret;
-	ret = admin_site_account(mail, &site);
-	return ret ? ret : web_record_update(mail, &site, SKIPPED_KEY, web_record_replace, causes);
+	return web_record_update(mail, NULL, SKIPPED_KEY, web_record_replace, causes);
 }

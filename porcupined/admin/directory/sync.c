@@ -44,13 +44,23 @@ void sync_report(struct sync *sync, const struct plan_change *change, const char
 	json_array_append_new(sync->changes, row);
 }
 
+/*
+ * The right to change accounts. It is read before the site's state, and taken on condition that it is unchanged. So a plan
+ * is never applied on top of another's changes, and a synchronization without changes writes nothing.
+ */
+static const struct lease_type sync_lease = { .key = "directory/lease", .seconds = 30, .has_end = true };
+
+#define LEASE_RENEW_MS 5000
+
 int sync_continue(struct sync *sync)
 {
 	const struct admin *admin = sync->admin;
 
 	if (admin->progress(sync->done, sync->total, admin->arg))
 		return -ECANCELED;
-	return sync->lease.renewed ? sync_lease_take(&sync->lease) : 0;
+	if (!sync->lease.renewed || mail_now() - sync->lease.renewed < LEASE_RENEW_MS)
+		return 0;
+	return lease_take(&sync->lease);
 }
 
 static void changes_report(struct sync *sync, const struct plan *plan, enum plan_action first)
@@ -184,11 +194,12 @@ static int sync_try(struct sync *sync, const struct provision_options *options, 
 	KEEL_CLEANUP(directory_listing_free) struct directory_listing listing = { .server = "" };
 	KEEL_CLEANUP(plan_exit) struct plan plan = { .adopts = options->adopt, .reassigns = options->force };
 	struct directory *directory = sync->admin->node->directory;
-	struct mail *mail = sync->admin->mail;
-	int ret = options->dry_run ? 0 : sync_lease_read(&sync->lease, mail);
 	struct directory_config config;
 	bool applies;
+	int ret;
 
+	lease_init(&sync->lease, &sync_lease, sync->admin->mail);
+	ret = options->dry_run ? 0 : lease_read(&sync->lease);
 	directory_config_get(directory, &config);
 	plan.forwards = config.outside_members;
 	plan.max_shrink = options->force ? 100 : config.max_shrink;
@@ -206,11 +217,11 @@ static int sync_try(struct sync *sync, const struct provision_options *options, 
 		return ret;
 	sync->total = plan_changes_count(&plan, PLAN_SUSPEND, PLAN_SKIP);
 	if (applies && sync->total) {
-		ret = sync_lease_take(&sync->lease);
+		ret = lease_take(&sync->lease);
 		if (ret)
 			return ret;
 		ret = plan_apply(sync, &plan, &listing);
-		sync_lease_release(&sync->lease);
+		lease_release(&sync->lease);
 	}
 	if (applies && !ret)
 		ret = sync_names_store(sync, &plan, &listing);

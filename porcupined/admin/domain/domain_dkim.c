@@ -9,7 +9,7 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/filter/dkim/ring.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/secret.h"
@@ -19,7 +19,6 @@
 struct domain_keys {
 	const struct admin *admin;
 	char domain[256], property[STORE_PROPERTY_KEY_MAX];
-	struct store_account account;
 	bool stored, damaged, changed;
 	uint64_t lsn, now;
 	struct dkim_ring ring;
@@ -47,17 +46,8 @@ static int keys_take(const struct store_property *property, void *arg)
 
 static int keys_load(struct domain_keys *keys)
 {
-	int ret = admin_account_find(keys->admin->mail, QUEUE_ADDRESS, &keys->account);
-
 	snprintf(keys->property, sizeof(keys->property), DKIM_PROPERTY "%s", keys->domain);
-	if (ret)
-		return ret;
-	ret = admin_list(keys->admin->mail, &(struct mail_list){ .kind = MAIL_LIST_PROPERTY,
-								 .account = &keys->account,
-								 .key = keys->property,
-								 .each_property = keys_take,
-								 .arg = keys });
-	return ret == -ENOENT ? 0 : ret;
+	return property_visit(properties_of_site(keys->admin->mail), keys->property, keys_take, keys);
 }
 
 static int keys_store(struct domain_keys *keys)
@@ -72,11 +62,7 @@ static int keys_store(struct domain_keys *keys)
 		{ { DKIM_PROPERTY, stamp, sizeof(stamp) } },
 	};
 
-	return ret ? ret
-		   : admin_submit(keys->admin->mail, &(struct mail_submit){ .command = MAIL_UPDATE,
-									    .account = &keys->account,
-									    .properties = edits,
-									    .n_properties = KEEL_COUNT(edits) });
+	return ret ? ret : property_edit(properties_of_site(keys->admin->mail), edits, KEEL_COUNT(edits));
 }
 
 int admin_dkim_remove(const struct admin *admin, const char *domain)

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/person/reference_state.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/script/redirect.h"
 #include "porcupined/mail/script/script.h"
 #include "porcupined/mail/value/kept.h"
@@ -95,12 +96,7 @@ static int stored_visit(struct references *references, const struct store_accoun
 {
 	KEEL_CLEANUP(stored_scripts_exit) struct stored_scripts scripts = { .n = 0 };
 	struct mail *mail = references->admin->mail;
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = holder,
-				  .key = SCRIPT_KEY_PREFIX,
-				  .each_property = stored_script_collect,
-				  .arg = &scripts };
-	int ret = admin_list(mail, &list);
+	int ret = property_list(properties_of(mail, holder), SCRIPT_KEY_PREFIX, stored_script_collect, &scripts);
 
 	/* The account has been erased since the listing. */
 	if (ret == -ENOENT)

@@ -7,27 +7,16 @@
 #include "porcupined/admin/person/reference_state.h"
 #include "porcupined/admin/web_record.h"
 
-static int record_read(struct mail *mail, json_t **record)
-{
-	struct store_account site;
-	const int ret = admin_site_account(mail, &site);
-
-	return ret ? ret : web_record_read(mail, &site, REFERENCE_SETTING_KEY, record);
-}
-
 /* An empty record is removed. */
 static int record_store(struct mail *mail, json_t *record)
 {
-	struct store_account site;
-	const int ret = record ? admin_site_account(mail, &site) : -ENOMEM;
-
-	return ret ? ret : web_record_update(mail, &site, REFERENCE_SETTING_KEY, web_record_replace, record);
+	return record ? web_record_update(mail, NULL, REFERENCE_SETTING_KEY, web_record_replace, record) : -ENOMEM;
 }
 
 int reference_setting_follow(struct mail *mail, const char *setting, char out[STORE_ADDRESS_MAX])
 {
 	json_auto_t *record = NULL;
-	const int ret = record_read(mail, &record);
+	const int ret = web_record_read(mail, NULL, REFERENCE_SETTING_KEY, &record);
 
 	if (ret)
 		return ret;
@@ -40,7 +29,7 @@ int reference_setting_follow(struct mail *mail, const char *setting, char out[ST
 int reference_setting_is_outdated(struct mail *mail, const char *setting)
 {
 	json_auto_t *record = NULL;
-	const int ret = record_read(mail, &record);
+	const int ret = web_record_read(mail, NULL, REFERENCE_SETTING_KEY, &record);
 
 	if (ret || !json_object_size(record))
 		return ret;

@@ -5,6 +5,7 @@
 #include <sys/random.h>
 
 #include "porcupined/admin/rename/rename_state.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
@@ -60,10 +61,7 @@ int rename_intent_read(struct rename_job *job)
 
 static int intent_submit(const struct rename_job *job, const struct store_property_edit *edits, size_t n)
 {
-	struct mail_submit update = {
-		.command = MAIL_UPDATE, .account = &job->queue, .properties = edits, .n_properties = n
-	};
-	const int ret = admin_submit(job->admin->mail, &update);
+	const int ret = property_edit(properties_of(job->admin->mail, &job->queue), edits, n);
 
 	return ret == -ESTALE || ret == -EEXIST ? -EBUSY : ret;
 }
@@ -175,12 +173,8 @@ static void own_intents_exit(struct own_intents *own)
 int rename_intents_remove(const struct rename_job *job)
 {
 	KEEL_CLEANUP(own_intents_exit) struct own_intents own = { job->runner };
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = &job->queue,
-				  .key = RENAME_INTENT_KEY,
-				  .each_property = own_intent_collect,
-				  .arg = &own };
-	const int ret = admin_list(job->admin->mail, &list);
+	const int ret = property_list(properties_of(job->admin->mail, &job->queue), RENAME_INTENT_KEY,
+				      own_intent_collect, &own);
 	struct store_property_edit *edits = (void *)own.edits.data;
 	const size_t n = own.edits.len / sizeof(*edits);
 

@@ -5,6 +5,7 @@
 #include "porcupined/admin/rename/rename.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/admin/web_record.h"
+#include "porcupined/mail/property.h"
 #include "tools/lib/keel/cleanup.h"
 
 int admin_new_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_buffer *error)
@@ -21,22 +22,17 @@ int admin_new_address(json_t *request, char out[STORE_ADDRESS_MAX], struct keel_
 	return ret;
 }
 
-static int property_ignore(const struct store_property *property, void *arg)
-{
-	return 0;
-}
-
 /* Finds the account if an earlier run of the command has already given it the new address. */
 static int renamed_find(struct mail *mail, const char *from, const char *to, struct store_account *out)
 {
 	char key[STORE_PROPERTY_KEY_MAX];
-	struct mail_list former = {
-		.kind = MAIL_LIST_PROPERTY, .account = out, .key = key, .each_property = property_ignore
-	};
-	const int ret = admin_account_find(mail, to, out);
+	int ret = admin_account_find(mail, to, out);
+	uint64_t lsn = 0;
 
 	snprintf(key, sizeof(key), RENAME_FORMER_KEY "%s", from);
-	return ret ? ret : admin_list(mail, &former);
+	if (!ret)
+		ret = property_read(properties_of(mail, out), key, NULL, &lsn);
+	return ret || lsn ? ret : -ENOENT;
 }
 
 static int account_select(const struct admin *admin, const char *from, const char *to, struct store_account *out,

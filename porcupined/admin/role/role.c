@@ -7,7 +7,7 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/admin/web_record.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/mail/value/kept.h"
 #include "tools/lib/keel/cleanup.h"
@@ -88,15 +88,10 @@ int role_row_store(struct mail *mail, const struct store_account *account, const
 static int row_load(struct mail *mail, const struct store_account *account, json_t **row)
 {
 	json_auto_t *rows = json_object();
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTY,
-				  .account = account,
-				  .key = ROLE_KEY,
-				  .each_property = role_row_take,
-				  .arg = rows };
-	const int ret = admin_list(mail, &list);
+	const int ret = property_visit(properties_of(mail, account), ROLE_KEY, role_row_take, rows);
 
 	*row = json_incref(json_object_get(rows, ROLE_KEY));
-	return ret == -ENOENT ? 0 : ret;
+	return ret;
 }
 
 int principal_load(struct mail *mail, const struct store_account *account, struct principal *out)
@@ -206,15 +201,7 @@ static int holder_add(struct mail *mail, const char *reference, json_t *rows)
 
 static int site_rows_load(struct mail *mail, const char *prefix, json_t *rows)
 {
-	struct store_account site;
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = &site,
-				  .key = prefix,
-				  .each_property = role_row_take,
-				  .arg = rows };
-	const int ret = admin_account_find(mail, QUEUE_ADDRESS, &site);
-
-	return ret ? ret : admin_list(mail, &list);
+	return property_list(properties_of_site(mail), prefix, role_row_take, rows);
 }
 
 int role_holders_survey(struct mail *mail, bool is_partial, json_t *rows, bool *is_complete)

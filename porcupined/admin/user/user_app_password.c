@@ -11,6 +11,7 @@
 #include "porcupined/account/app_password.h"
 #include "porcupined/account/password.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/property.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ATTEMPTS_MAX 16
@@ -41,11 +42,6 @@ static int passwords_take(const struct store_property *property, void *rows)
 static int passwords_read(const struct admin *admin, json_t *request, struct passwords *passwords,
 			  struct keel_buffer *error)
 {
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = &passwords->account,
-				  .key = APP_PASSWORD_KEY,
-				  .each_property = passwords_take,
-				  .arg = passwords->rows };
 	char address[STORE_ADDRESS_MAX];
 	int ret = admin_address(request, address, error);
 
@@ -53,7 +49,8 @@ static int passwords_read(const struct admin *admin, json_t *request, struct pas
 		ret = admin_account(admin, address, &passwords->account, error);
 	if (ret)
 		return ret;
-	ret = admin_list(admin->mail, &list);
+	ret = property_list(properties_of(admin->mail, &passwords->account), APP_PASSWORD_KEY, passwords_take,
+			    passwords->rows);
 	return ret ? admin_say(error, ret, "%s: %s", address, strerror(-ret)) : 0;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
@@ -36,14 +37,7 @@ static int grants_take(const struct store_property *property, void *arg)
 
 static int grants_read(struct mail *mail, const struct store_account *account, struct grants *grants)
 {
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTY,
-				  .account = account,
-				  .key = QUEUE_GRANTS_KEY,
-				  .each_property = grants_take,
-				  .arg = grants };
-	const int ret = admin_list(mail, &list);
-
-	return ret == -ENOENT ? 0 : ret;
+	return property_visit(properties_of(mail, account), QUEUE_GRANTS_KEY, grants_take, grants);
 }
 
 /* Returns the index of the name, or the number of names. */

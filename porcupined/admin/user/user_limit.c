@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/queue/limit.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -17,14 +18,9 @@ static int property_take(const struct store_property *property, void *limit)
 static int limit_read(const struct admin *admin, const struct store_account *account, struct queue_limit *limit,
 		      struct keel_buffer *error)
 {
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTY,
-				  .account = account,
-				  .key = QUEUE_LIMIT_KEY,
-				  .each_property = property_take,
-				  .arg = limit };
-	const int ret = admin_list(admin->mail, &list);
+	const int ret = property_visit(properties_of(admin->mail, account), QUEUE_LIMIT_KEY, property_take, limit);
 
-	return ret && ret != -ENOENT ? admin_say(error, ret, "%s: %s", account->address, strerror(-ret)) : 0;
+	return ret ? admin_say(error, ret, "%s: %s", account->address, strerror(-ret)) : 0;
 }
 
 /* A member is a number, or null for the default. */

@@ -5,6 +5,7 @@
 
 #include "porcupined/account/login_history.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/property.h"
 
 static int history_take(const struct store_property *property, void *history)
 {
@@ -16,11 +17,6 @@ ADMIN_RUN(admin_user_login_list)
 {
 	struct login_history history = { 0 };
 	struct store_account account;
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTY,
-				  .account = &account,
-				  .key = LOGIN_HISTORY_KEY,
-				  .each_property = history_take,
-				  .arg = &history };
 	char address[STORE_ADDRESS_MAX];
 	int ret = admin_address(request, address, error);
 	json_t *rows;
@@ -29,8 +25,8 @@ ADMIN_RUN(admin_user_login_list)
 		ret = admin_account(admin, address, &account, error);
 	if (ret)
 		return ret;
-	ret = admin_list(admin->mail, &list);
-	if (ret && ret != -ENOENT)
+	ret = property_visit(properties_of(admin->mail, &account), LOGIN_HISTORY_KEY, history_take, &history);
+	if (ret)
 		return admin_say(error, ret, "cannot read the logins of %s: %s", address, strerror(-ret));
 	rows = json_array();
 	for (const struct login_record *row = history.rows; row < history.rows + history.n; row++)

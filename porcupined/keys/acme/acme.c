@@ -54,12 +54,11 @@ static void schedule_survey(struct schedule *schedule, uint64_t dns_period_ms)
 
 static int round_run(struct acme_round *round)
 {
-	struct mail *mail = round->acme->node->mail;
-	int ret = acme_lease_take(mail, &round->lease);
+	int ret = acme_lease_take(&round->lease);
 
 	if (!ret)
 		ret = acme_round_run(round);
-	acme_lease_release(mail, &round->lease);
+	lease_release(&round->lease);
 	return ret;
 }
 
@@ -75,7 +74,7 @@ static enum job_outcome order_step(struct job_step *step)
 		return JOB_IDLE;
 	if (!round->acme) {
 		round->acme = step->node->acme;
-		acme_lease_init(&round->lease);
+		lease_init(&round->lease, &acme_lease, round->acme->node->mail);
 	}
 	round->step = step;
 	schedule_survey(schedule, (uint64_t)acme_number(view.settings, "dns_period") * 1000);

@@ -48,7 +48,7 @@ static void order_open_set(struct order *order, json_t *open)
 }
 
 /* The first name stands for the order in the site's budget. */
-static int order_store(struct order *order, struct acme_lease *lease, json_t *records)
+static int order_store(struct order *order, struct lease *lease, json_t *records)
 {
 	bool is_first = true;
 	const char *name;

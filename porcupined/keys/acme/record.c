@@ -6,121 +6,25 @@
 #include <stdlib.h>
 
 #include "porcupined/keys/acme/batch.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define PREFIX "acme/"
-#define LEASE_KEY "acme-lease"
-#define LEASE_MS 10000
 
-/* ---- properties of the site ---- */
+const struct lease_type acme_lease = { .key = "acme-lease", .seconds = 10, .timeout_ms = ACME_CALL_TIMEOUT_MS };
 
-static int site_find(struct mail *mail, struct store_account *site)
+static struct properties site_of(struct mail *mail)
 {
-	struct mail_account find = { { .timeout_ms = ACME_CALL_TIMEOUT_MS }, QUEUE_ADDRESS, site };
-
-	mail_account(mail, &find);
-	return find.call.error;
+	return (struct properties){ .mail = mail, .timeout_ms = ACME_CALL_TIMEOUT_MS };
 }
 
-static int site_read(struct mail *mail, enum mail_list_kind kind, const char *key,
-		     int (*each)(const struct store_property *property, void *arg), void *arg)
+int acme_lease_take(struct lease *lease)
 {
-	struct store_account site;
-	struct mail_list list = { .kind = kind, .account = &site, .key = key, .each_property = each, .arg = arg };
-	int ret = site_find(mail, &site);
+	const int ret = lease_read(lease);
 
-	list.call.timeout_ms = ACME_CALL_TIMEOUT_MS;
-	if (!ret) {
-		mail_list(mail, &list);
-		ret = list.call.error;
-	}
-	return ret == -ENOENT ? 0 : ret;
+	return ret ? ret : lease_take(lease);
 }
-
-static int site_update(struct mail *mail, const struct store_property_edit *edits, size_t n)
-{
-	struct store_account site;
-	struct mail_submit update = { .command = MAIL_UPDATE, .account = &site, .properties = edits, .n_properties = n };
-	const int ret = site_find(mail, &site);
-
-	if (ret)
-		return ret;
-	update.call.timeout_ms = ACME_CALL_TIMEOUT_MS;
-	mail_submit(mail, &update);
-	return update.call.error == -EEXIST || update.call.error == -ESTALE ? -EBUSY : update.call.error;
-}
-
-/* ---- the lease ---- */
-
-struct holder {
-	uint64_t id, lsn; /* 0: there is none */
-};
-
-static int holder_note(const struct store_property *property, void *arg)
-{
-	struct holder *holder = arg;
-
-	holder->lsn = property->lsn;
-	if (property->len == sizeof(holder->id))
-		memcpy(&holder->id, property->value, sizeof(holder->id));
-	return 0;
-}
-
-/* Fills in the edit that takes or renews the lease. */
-static int lease_prepare(struct mail *mail, struct acme_lease *lease, struct store_property_edit *edit)
-{
-	struct holder holder = { 0 };
-	const int ret = site_read(mail, MAIL_LIST_PROPERTY, LEASE_KEY, holder_note, &holder);
-
-	if (ret)
-		return ret;
-	*edit = (struct store_property_edit){ { LEASE_KEY, &lease->id, sizeof(lease->id), .lsn = holder.lsn },
-					      holder.lsn ? STORE_IF_SAME : STORE_IF_ABSENT };
-	if (holder.id == lease->id)
-		return 0;
-	/* Another node has had it meanwhile, and may have changed any record. */
-	if (lease->held)
-		return -EBUSY;
-	if (holder.lsn != lease->seen_lsn) {
-		lease->seen_lsn = holder.lsn;
-		lease->seen_time = mail_now();
-	}
-	return holder.lsn && mail_now() < lease->seen_time + LEASE_MS ? -EBUSY : 0;
-}
-
-void acme_lease_init(struct acme_lease *lease)
-{
-	*lease = (struct acme_lease){ 0 };
-	arc4random_buf(&lease->id, sizeof(lease->id));
-}
-
-int acme_lease_take(struct mail *mail, struct acme_lease *lease)
-{
-	struct store_property_edit edit;
-	int ret = lease_prepare(mail, lease, &edit);
-
-	if (!ret)
-		ret = site_update(mail, &edit, 1);
-	if (!ret)
-		lease->held = true;
-	return ret;
-}
-
-void acme_lease_release(struct mail *mail, struct acme_lease *lease)
-{
-	struct store_property_edit edit;
-
-	if (lease->held && !lease_prepare(mail, lease, &edit)) {
-		edit.remove = true;
-		edit.property.len = 0;
-		site_update(mail, &edit, 1); /* after a failure, the lease runs out */
-	}
-	lease->held = false;
-}
-
-/* ---- records ---- */
 
 static int record_collect(const struct store_property *property, void *records)
 {
@@ -140,12 +44,12 @@ static int record_collect(const struct store_property *property, void *records)
 int acme_records_fetch(struct mail *mail, const json_t *known, json_t **out)
 {
 	json_auto_t *records = json_object();
-	int ret = site_read(mail, MAIL_LIST_PROPERTY, PREFIX ACME_STAMP, record_collect, records);
+	int ret = property_visit(site_of(mail), PREFIX ACME_STAMP, record_collect, records);
 
 	*out = NULL;
 	if (ret || acme_number(records, ACME_STAMP) == acme_number(known, ACME_STAMP))
 		return ret;
-	ret = site_read(mail, MAIL_LIST_PROPERTIES, PREFIX, record_collect, records);
+	ret = property_list(site_of(mail), PREFIX, record_collect, records);
 	if (!ret)
 		*out = keel_take(records);
 	return ret;
@@ -182,7 +86,7 @@ static int update_add(struct update *update, const char *key, const json_t *reco
 	return 0;
 }
 
-int acme_records_store(struct mail *mail, struct acme_lease *lease, json_t *records)
+int acme_records_store(struct mail *mail, struct lease *lease, json_t *records)
 {
 	KEEL_CLEANUP(update_exit) struct update update = { 0 };
 	int ret = records ? 0 : -ENOMEM;
@@ -196,13 +100,16 @@ int acme_records_store(struct mail *mail, struct acme_lease *lease, json_t *reco
 	arc4random_buf(stamp, sizeof(stamp));
 	update.edits[update.n++] = (struct store_property_edit){ { PREFIX ACME_STAMP, stamp, sizeof(stamp) } };
 	if (!ret && lease)
-		ret = lease_prepare(mail, lease, &update.edits[update.n++]);
+		ret = lease_read(lease);
 	if (ret)
 		return ret;
-	return site_update(mail, update.edits, update.n);
+	if (lease)
+		update.edits[update.n++] = lease_renewal(lease);
+	ret = property_edit(site_of(mail), update.edits, update.n);
+	return ret == -EEXIST || ret == -ESTALE ? -EBUSY : ret;
 }
 
-int acme_record_store(struct mail *mail, struct acme_lease *lease, const char *key, json_t *record)
+int acme_record_store(struct mail *mail, struct lease *lease, const char *key, json_t *record)
 {
 	json_auto_t *records = json_pack("{s:O?}", key, record);
 

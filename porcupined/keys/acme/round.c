@@ -72,7 +72,7 @@ static bool run_tick(void *arg)
 	run->is_cancelled = run_is_cancelled(run);
 	/* If the lease is lost, the next change of a record reports it. */
 	if (mail_now() >= run->renewed + ACME_LEASE_RENEW_MS) {
-		acme_lease_take(run->mail, &run->round->lease);
+		acme_lease_take(&run->round->lease);
 		run->renewed = mail_now();
 	}
 	return !run->is_cancelled;
@@ -140,7 +140,7 @@ int acme_round_run(struct acme_round *round)
 	json_auto_t *done = json_object(), *done_rsa = json_object();
 	struct run run = { round, acme->node->mail, .began = mail_now(), .renewed = mail_now() };
 
-	keel_assert(round->lease.held);
+	keel_assert(round->lease.renewed);
 	if (ret || !view.account)
 		return ret;
 	run.selection = (struct acme_selection){ round->admin != NULL, round->forced, { done, done_rsa } };

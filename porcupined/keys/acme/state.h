@@ -58,7 +58,7 @@ int acme_names_survey(struct acme *acme, bool again);
 /* round.c */
 struct acme_round {
 	struct acme *acme;
-	struct acme_lease lease;
+	struct lease lease;
 	const struct admin *admin; /* of a command, which repeats failed orders at once; else NULL */
 	bool (*progress)(const struct admin *admin, uint64_t orders); /* with admin; returns true to cancel */
 	struct job_step *step;                                        /* of the job; else NULL */

@@ -5,17 +5,9 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
-
-static int properties_visit(struct mail *mail, const struct store_account *account, enum mail_list_kind kind,
-			    const char *key, int (*each)(const struct store_property *property, void *arg), void *arg)
-{
-	struct mail_list request = { .kind = kind, .account = account, .key = key, .each_property = each, .arg = arg };
-
-	mail_list(mail, &request);
-	return request.call.error;
-}
 
 static int value_take(const struct store_property *property, void *arg)
 {
@@ -32,11 +24,8 @@ static int value_take(const struct store_property *property, void *arg)
 
 int list_value_read(struct mail *mail, const struct store_account *account, const char *key, struct list_value *out)
 {
-	int ret;
-
 	*out = (struct list_value){ 0 };
-	ret = properties_visit(mail, account, MAIL_LIST_PROPERTY, key, value_take, out);
-	return ret == -ENOENT ? 0 : ret;
+	return property_visit(properties_of(mail, account), key, value_take, out);
 }
 
 int list_state_load(struct list_state *state, struct mail *mail, const char *address)
@@ -100,8 +89,7 @@ int list_rows_read(const struct list_state *state, enum list_role role, struct k
 {
 	char key[LIST_KEY_SIZE];
 
-	return properties_visit(state->mail, &state->account, MAIL_LIST_PROPERTIES, row_key(role, "", key), row_take,
-				rows);
+	return property_list(properties_of(state->mail, &state->account), row_key(role, "", key), row_take, rows);
 }
 
 static int row_count(const struct store_property *property, void *n)
@@ -115,7 +103,7 @@ int list_rows_count(const struct list_state *state, enum list_role role, size_t 
 	char key[LIST_KEY_SIZE];
 
 	*n = 0;
-	return properties_visit(state->mail, &state->account, MAIL_LIST_KEYS, row_key(role, "", key), row_count, n);
+	return property_list_keys(properties_of(state->mail, &state->account), row_key(role, "", key), row_count, n);
 }
 
 /* ---- changes ---- */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/script/routing_watch.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/utf8.h"
@@ -64,15 +65,6 @@ int script_check(const void *source, size_t n, struct sieve_error *error)
 	return ret == -EINVAL ? -EBADMSG : ret;
 }
 
-static int properties_read(struct mail *mail, const struct store_account *account, enum mail_list_kind kind,
-			   const char *key, int (*each)(const struct store_property *, void *), void *arg)
-{
-	struct mail_list request = { .kind = kind, .account = account, .key = key, .each_property = each, .arg = arg };
-
-	mail_list(mail, &request);
-	return request.call.error;
-}
-
 static struct script_row *row_find(struct script_list *list, const char *name)
 {
 	for (size_t i = 0; i < list->n; i++)
@@ -108,25 +100,23 @@ int script_list(struct mail *mail, const struct store_account *account, struct s
 	int ret;
 
 	list->n = 0;
-	ret = properties_read(mail, account, MAIL_LIST_KEYS, SCRIPT_KEY_PREFIX, row_add, list);
+	ret = property_list_keys(properties_of(mail, account), SCRIPT_KEY_PREFIX, row_add, list);
 	if (!ret && list->n)
-		ret = properties_read(mail, account, MAIL_LIST_PROPERTY, SCRIPT_KEY_ACTIVE, row_mark_active, list);
+		ret = property_visit(properties_of(mail, account), SCRIPT_KEY_ACTIVE, row_mark_active, list);
 	return ret == -ENOENT ? 0 : ret;
-}
-
-static int value_append(const struct store_property *property, void *buffer)
-{
-	return keel_buffer_append(buffer, property->value, property->len);
 }
 
 int script_get(struct mail *mail, const struct store_account *account, const char *name, struct keel_buffer *source)
 {
 	char key[STORE_PROPERTY_KEY_MAX];
+	uint64_t lsn;
+	int ret;
 
 	if (!name_is_valid(name))
 		return -EILSEQ;
 	snprintf(key, sizeof(key), SCRIPT_KEY_PREFIX "%s", name);
-	return properties_read(mail, account, MAIL_LIST_PROPERTY, key, value_append, source);
+	ret = property_read(properties_of(mail, account), key, source, &lsn);
+	return ret || lsn ? ret : -ENOENT;
 }
 
 static bool list_has_room(struct script_list *list, const char *name)
@@ -145,15 +135,6 @@ int script_fits(struct mail *mail, const struct store_account *account, const ch
 		return -EFBIG;
 	ret = script_list(mail, account, &list);
 	return ret || list_has_room(&list, name) ? ret : -EMLINK;
-}
-
-static int version_note(const struct store_property *property, void *arg)
-{
-	struct store_property_edit *edit = arg;
-
-	edit->condition = STORE_IF_SAME;
-	edit->property.lsn = property->lsn;
-	return 0;
 }
 
 static int preset_note(const struct store_property *property, void *arg)
@@ -179,11 +160,11 @@ static int change_read(struct change *change, const struct store_account *accoun
 	if (ret)
 		return ret;
 	change->stored = change->account;
-	*version = (struct store_property_edit){ { .key = KEY_VERSION, .value = "" }, STORE_IF_ABSENT };
-	ret = properties_read(change->mail, account, MAIL_LIST_PROPERTY, KEY_VERSION, version_note, version);
-	if (ret && ret != -ENOENT)
-		return ret;
-	ret = properties_read(change->mail, account, MAIL_LIST_PROPERTIES, SCRIPT_KEY_ACTIVE "/", preset_note, change);
+	*version = (struct store_property_edit){ { .key = KEY_VERSION, .value = "" } };
+	ret = property_read(properties_of(change->mail, account), KEY_VERSION, NULL, &version->property.lsn);
+	version->condition = version->property.lsn ? STORE_IF_SAME : STORE_IF_ABSENT;
+	if (!ret)
+		ret = property_list(properties_of(change->mail, account), SCRIPT_KEY_ACTIVE "/", preset_note, change);
 	if (ret)
 		return ret;
 	ret = script_list(change->mail, account, &change->list);
@@ -382,9 +363,7 @@ int script_rename(struct mail *mail, const struct store_account *account, const 
 int script_preset_get(struct mail *mail, const struct store_account *account, enum preset_kind kind,
 		      struct keel_buffer *value)
 {
-	const int ret = properties_read(mail, account, MAIL_LIST_PROPERTY, preset_keys[kind], value_append, value);
-
-	return ret == -ENOENT ? 0 : ret;
+	return property_read(properties_of(mail, account), preset_keys[kind], value, NULL);
 }
 
 static int preset_plan(struct change *change, const struct order *order)

@@ -44,7 +44,7 @@ struct script_guard {
 int script_check(const void *source, size_t n, struct sieve_error *error);
 
 int script_list(struct mail *mail, const struct store_account *account, struct script_list *list);
-/* Appends the source. */
+/* Replaces *source. */
 int script_get(struct mail *mail, const struct store_account *account, const char *name, struct keel_buffer *source);
 /* Whether script_put() has room for such a script. Errors: -EFBIG, -EMLINK (SCRIPT_COUNT_MAX). */
 int script_fits(struct mail *mail, const struct store_account *account, const char *name, uint64_t size);
@@ -65,7 +65,7 @@ int script_remove(struct mail *mail, const struct store_account *account, const 
 /* Errors: -EEXIST. */
 int script_rename(struct mail *mail, const struct store_account *account, const char *name, const char *new_name);
 
-/* Appends the preset's value, if it has one. */
+/* Replaces *value, which stays empty if the preset has none. */
 int script_preset_get(struct mail *mail, const struct store_account *account, enum preset_kind kind,
 		      struct keel_buffer *value);
 int script_preset_put(struct mail *mail, const struct store_account *account, enum preset_kind kind,

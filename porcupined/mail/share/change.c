@@ -2,6 +2,7 @@
 /* Changing an owner's shares, in an order that keeps the index a superset of them at any failure. */
 #include <string.h>
 
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/share/state.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
@@ -24,11 +25,11 @@ static int share_store(struct mail *mail, const struct store_account *owner, con
 	const struct store_property_edit edit = { { key, value, share_value_format(share, value), .lsn = share->lsn },
 						  share->lsn ? STORE_IF_SAME : STORE_IF_ABSENT,
 						  .remove = !share->rights };
-	struct mail_submit update = { .command = MAIL_UPDATE, .account = owner, .properties = &edit, .n_properties = 1 };
+	int ret;
 
 	share_key_format(share, key);
-	mail_submit(mail, &update);
-	return update.call.error == -EEXIST ? -ESTALE : update.call.error;
+	ret = property_edit(properties_of(mail, owner), &edit, 1);
+	return ret == -EEXIST ? -ESTALE : ret;
 }
 
 static int change_try(struct mail *mail, const struct store_account *owner, struct share_change *change)
@@ -105,7 +106,6 @@ static int shares_remove(struct mail *mail, const struct store_account *owner, c
 	KEEL_CLEANUP(keel_arena_free) struct keel_arena arena = { 0 };
 	struct store_property_edit *edits = keel_arena_zeroed(&arena, n + 1, sizeof(*edits));
 	char *keys = keel_arena_zeroed(&arena, n + 1, STORE_PROPERTY_KEY_MAX);
-	struct mail_submit update = { .command = MAIL_UPDATE, .account = owner, .properties = edits, .n_properties = n };
 
 	if (!edits || !keys)
 		return -ENOMEM;
@@ -117,8 +117,7 @@ static int shares_remove(struct mail *mail, const struct store_account *owner, c
 		share_key_format(&rows[i], key);
 		edits[i] = (struct store_property_edit){ { key }, .remove = true };
 	}
-	mail_submit(mail, &update);
-	return update.call.error;
+	return property_edit(properties_of(mail, owner), edits, n);
 }
 
 int shares_remove_party(struct mail *mail, const struct store_account *owner, const struct share_party *party,

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "porcupined/mail/alias.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/share/state.h"
 #include "porcupined/mail/value/kept.h"
@@ -98,14 +99,6 @@ static int rows_read_groups(struct mail *mail, uint64_t limit, struct keel_buffe
 	return ret ? ret : rows_read(mail, &site, MAIL_LIST_PROPERTIES, SHARE_INDEX_KEY, limit, rows);
 }
 
-static int row_edit(struct mail *mail, const struct store_account *home, const struct store_property_edit *edit)
-{
-	struct mail_submit update = { .command = MAIL_UPDATE, .account = home, .properties = edit, .n_properties = 1 };
-
-	mail_submit(mail, &update);
-	return update.call.error;
-}
-
 int share_index_add(struct mail *mail, const struct store_account *owner, const struct share_party *party)
 {
 	char key[STORE_PROPERTY_KEY_MAX];
@@ -116,7 +109,7 @@ int share_index_add(struct mail *mail, const struct store_account *owner, const 
 	if (ret)
 		return ret;
 	row_key_format(owner, party, key);
-	return row_edit(mail, &home, &edit);
+	return property_edit(properties_of(mail, &home), &edit, 1);
 }
 
 int share_index_trim(struct mail *mail, const struct store_account *owner, const struct share_party *party)
@@ -144,7 +137,7 @@ int share_index_trim(struct mail *mail, const struct store_account *owner, const
 		if (share_party_equals(&left[i].party, party))
 			return 0;
 	edit.property.lsn = ((const struct row *)(const void *)rows.data)->lsn;
-	ret = row_edit(mail, &home, &edit);
+	ret = property_edit(properties_of(mail, &home), &edit, 1);
 	return ret == -ESTALE ? 0 : ret;
 }
 
