@@ -6,29 +6,18 @@
 #include <time.h>
 
 #include "porcupined/account/app_password.h"
-#include "porcupined/admin/role/role.h"
 #include "porcupined/admin/verb.h"
-#include "porcupined/admin/web_record.h"
 #include "porcupined/mail/alias.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/reader/reader.h"
 #include "porcupined/mail/script/script.h"
 #include "porcupined/mail/share/share.h"
+#include "porcupined/mail/value/property_kind.h"
 #include "porcupined/mail/value/standing.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define ATTEMPTS_MAX 16
-#define THEFT_ATTEMPTS_MAX 256    /* a thief's sessions may change the account as fast as they can */
 #define INHERITED_TIMEOUT_MS 1000 /* a shard that does not answer must not delay a new account in another */
-
-static int account_reload(struct mail *mail, struct store_account *account)
-{
-	char ref[ACCOUNT_REF_SIZE];
-
-	account_ref_format(account, ref);
-	return admin_account_find(mail, ref, account);
-}
 
 struct removals {
 	struct keel_arena arena;
@@ -69,25 +58,35 @@ static int app_password_remove(const struct store_property *property, void *arg)
 	return removals_add(removals, property->key, 0);
 }
 
-/*
- * Stores the account as suspended, and removes its application passwords, web sessions and reset link with the other
- * removals. One command, on the condition that no password has been added since the account was read.
- */
-static int logins_end(struct mail *mail, const struct store_account *account, struct removals *removals)
+static int property_remove(const struct store_property *property, void *removals)
 {
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = account,
-				  .key = APP_PASSWORD_KEY,
-				  .each_property = app_password_remove,
-				  .arg = removals };
+	return removals_add(removals, property->key, 0);
+}
+
+static int kind_remove(struct mail *mail, const struct store_account *account, const struct property_kind *kind,
+		       struct removals *removals)
+{
+	property_visitor *remove = kind->id == PROPERTY_KIND_APP_PASSWORD ? app_password_remove : property_remove;
+
+	if (!property_kind_is_prefix(kind))
+		return removals_add(removals, kind->key, 0);
+	return property_list(properties_of(mail, account), kind->key, remove, removals);
+}
+
+/*
+ * Stores the account as suspended, and removes its credentials up to that class. One command, on the condition that no
+ * password has been added since the account was read.
+ */
+static int logins_end(struct mail *mail, const struct store_account *account, enum property_credential last,
+		      struct removals *removals)
+{
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
 	struct mail_submit submit = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
-	int ret = admin_list(mail, &list);
+	int ret = 0;
 
-	if (!ret)
-		ret = removals_add(removals, WEB_SESSIONS_KEY, 0);
-	if (!ret)
-		ret = removals_add(removals, WEB_RESET_KEY, 0);
+	for (size_t i = 0; !ret && i < PROPERTY_KIND_COUNT; i++)
+		if (property_kinds[i].credential && property_kinds[i].credential <= last)
+			ret = kind_remove(mail, account, &property_kinds[i], removals);
 	if (ret)
 		return ret;
 	edit.account.flags &= ~(uint32_t)(STORE_ACCOUNT_APP_PASSWORDS | STORE_ACCOUNT_LEFT);
@@ -97,43 +96,51 @@ static int logins_end(struct mail *mail, const struct store_account *account, st
 	return admin_submit(mail, &submit);
 }
 
-static int credentials_end(struct mail *mail, const struct store_account *account)
+static int credentials_end(struct mail *mail, const struct store_account *account, void *arg)
 {
-	static const char *const keys[] = { WEB_TOTP_KEY, ROLE_KEY, QUEUE_GRANTS_KEY };
 	KEEL_CLEANUP(removals_exit) struct removals removals = { .arena = { NULL } };
 	struct store_account stripped = *account;
-	int ret = 0;
 
-	for (size_t i = 0; !ret && i < KEEL_COUNT(keys); i++)
-		ret = removals_add(&removals, keys[i], 0);
-	if (ret)
-		return ret;
 	stripped.flags &= ~(uint32_t)(STORE_ACCOUNT_MASTER | STORE_ACCOUNT_GRANTS | STORE_ACCOUNT_WEB_PASSWORD);
 	if (!directory_account_id(account))
 		memset(stripped.hash, 0, sizeof(stripped.hash));
-	return logins_end(mail, &stripped, &removals);
+	return logins_end(mail, &stripped, PROPERTY_CREDENTIAL_RIGHT, &removals);
+}
+
+static int account_change(struct mail *mail, struct store_account *account,
+			  int (*change)(struct mail *mail, const struct store_account *account, void *arg), void *arg)
+{
+	const int ret = mail_account_change(mail, account, change, arg);
+
+	return ret ? ret : mail_account_reload(mail, account);
+}
+
+struct securing {
+	const char *hash;
+	json_t *names;
+};
+
+static int account_secure(struct mail *mail, const struct store_account *account, void *arg)
+{
+	KEEL_CLEANUP(removals_exit) struct removals removals = { .names = json_array() };
+	const struct securing *securing = arg;
+	struct store_account secured = *account;
+	int ret;
+
+	if (securing->hash)
+		snprintf(secured.hash, sizeof(secured.hash), "%s", securing->hash);
+	ret = logins_end(mail, &secured, PROPERTY_CREDENTIAL_LOGIN, &removals);
+	if (!ret)
+		json_array_extend(securing->names, removals.names);
+	return ret;
 }
 
 int person_logins_end(const struct admin *admin, struct store_account *account, const char *hash, json_t *names)
 {
-	int ret = -ESTALE;
-
-	for (unsigned i = 0; ret == -ESTALE && i < THEFT_ATTEMPTS_MAX; i++) {
-		KEEL_CLEANUP(removals_exit) struct removals removals = { .names = json_array() };
-
-		ret = account_reload(admin->mail, account);
-		if (ret)
-			return ret;
-		if (hash)
-			snprintf(account->hash, sizeof(account->hash), "%s", hash);
-		ret = logins_end(admin->mail, account, &removals);
-		if (!ret)
-			json_array_extend(names, removals.names);
-	}
-	return ret ? ret : account_reload(admin->mail, account);
+	return account_change(admin->mail, account, account_secure, &(struct securing){ hash, names });
 }
 
-static int left_store(struct mail *mail, const struct store_account *account)
+static int left_store(struct mail *mail, const struct store_account *account, void *is_final)
 {
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
 
@@ -141,53 +148,34 @@ static int left_store(struct mail *mail, const struct store_account *account)
 	if (!(account->flags & STORE_ACCOUNT_SUSPENDED))
 		return -EAGAIN;
 	edit.account.flags |= STORE_ACCOUNT_LEFT;
+	if (*(const bool *)is_final)
+		edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_DEPARTED;
 	return admin_submit(mail, &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
-}
-
-static int left_store_final(struct mail *mail, const struct store_account *account)
-{
-	struct store_account final = *account;
-
-	final.flags &= ~(uint32_t)STORE_ACCOUNT_DEPARTED;
-	return left_store(mail, &final);
-}
-
-static int account_change(struct mail *mail, struct store_account *account,
-			  int (*change)(struct mail *mail, const struct store_account *account))
-{
-	int ret = -ESTALE;
-
-	for (unsigned i = 0; ret == -ESTALE && i < ATTEMPTS_MAX; i++) {
-		ret = account_reload(mail, account);
-		if (!ret)
-			ret = change(mail, account);
-	}
-	return ret ? ret : account_reload(mail, account);
 }
 
 int person_rights_end(const struct admin *admin, struct store_account *account)
 {
-	const int ret = account_change(admin->mail, account, credentials_end);
+	const int ret = account_change(admin->mail, account, credentials_end, NULL);
 
 	return ret ? ret : shares_forget_user(admin->mail, account, &(size_t){ 0 });
 }
 
 int person_mark_left(const struct admin *admin, struct store_account *account, bool is_final)
 {
-	return account_change(admin->mail, account, is_final ? left_store_final : left_store);
+	return account_change(admin->mail, account, left_store, &is_final);
 }
 
 int person_filters_end(const struct admin *admin, struct store_account *account)
 {
 	const struct keel_buffer off = { .data = (uint8_t *)"off", .len = sizeof("off") };
-	int ret = account_reload(admin->mail, account);
+	int ret = mail_account_reload(admin->mail, account);
 
 	if (ret || !(account->flags & STORE_ACCOUNT_SCRIPTED))
 		return ret;
 	ret = script_activate(admin->mail, account, "");
 	for (enum preset_kind kind = 0; !ret && kind < PRESET_KINDS; kind++)
 		ret = script_preset_put(admin->mail, account, kind, &off);
-	return ret ? ret : account_reload(admin->mail, account);
+	return ret ? ret : mail_account_reload(admin->mail, account);
 }
 
 bool person_filters_are_dormant(const struct store_account *account)
@@ -221,7 +209,7 @@ void person_warn_unread(const struct admin *admin, const struct store_account *a
 {
 	struct store_account current = *account;
 
-	if (!account_has_left(account->flags) || account_reload(admin->mail, &current))
+	if (!account_has_left(account->flags) || mail_account_reload(admin->mail, &current))
 		return;
 	if (account_has_reader(admin->mail, person_forward_domains(admin), &current) == 0)
 		admin_warn(result, "new mail for %s reaches no reader: forward it to an heir, or share the account",

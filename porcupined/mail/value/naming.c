@@ -6,24 +6,10 @@
 
 #include "porcupined/mail/value/crc32c.h"
 #include "porcupined/mail/value/directory_id.h"
-#include "tools/lib/keel/cleanup.h"
+#include "porcupined/mail/value/property_kind.h"
 
 #define PERSON_HEAD 13 /* bytes before the address in a row of a mailing list */
-#define SCRIPT_KEY_PREFIX "sieve/script/"
-#define SCRIPT_KEY_ACTIVE "sieve/active"
 #define SHARE_HEAD (sizeof("share/") + 2 * sizeof(struct store_id)) /* and the mailbox, and '/' */
-
-/* The properties that hold addresses; see Documentation/abi/store.md. */
-static const struct {
-	const char *prefix;
-	size_t head;
-	char separator;
-	bool is_canonical;
-} properties[] = {
-	{ "sending/from", 0, '\n', true },        { "sieve/active/forward", 0, '\0' },
-	{ "list/member/", PERSON_HEAD, '\0' },    { "list/owner/", PERSON_HEAD, '\0' },
-	{ "list/moderator/", PERSON_HEAD, '\0' }, { "list/poster/", PERSON_HEAD, '\0' },
-};
 
 uint32_t naming_key(enum naming_kind kind, const char *text, size_t len)
 {
@@ -92,30 +78,40 @@ static void script_keys(const char *source, size_t len, struct keel_buffer *keys
 		key_append(keys, naming_key(NAMING_REDIRECTS, "", 0));
 }
 
-static bool key_is_script(const char *key, size_t len)
+static void fields_keys(const char *text, size_t len, char separator, bool is_canonical, struct keel_buffer *keys)
 {
-	if (len == strlen(SCRIPT_KEY_ACTIVE) && text_has_prefix(key, len, SCRIPT_KEY_ACTIVE))
-		return true;
-	return text_has_prefix(key, len, SCRIPT_KEY_PREFIX);
+	for (size_t at = 0, n; at < len; at += n + 1) {
+		const char *end = memchr(text + at, separator, len - at);
+
+		n = end ? (size_t)(end - text) - at : len - at;
+		address_keys(text + at, n, is_canonical, keys);
+	}
 }
 
 void naming_property_keys(const char *key, size_t key_len, const void *value, size_t len, struct keel_buffer *keys)
 {
-	if (text_has_prefix(key, key_len, "share/") && key_len > SHARE_HEAD && key[SHARE_HEAD] == 'g')
-		key_append(keys, naming_key(NAMING_SHARE, key + SHARE_HEAD + 1, key_len - SHARE_HEAD - 1));
-	if (key_is_script(key, key_len))
-		script_keys(value, len, keys);
-	for (size_t i = 0; i < KEEL_COUNT(properties); i++) {
-		if (!text_has_prefix(key, key_len, properties[i].prefix))
-			continue;
-		for (size_t at = properties[i].head; at < len;) {
-			const char *text = (const char *)value + at;
-			const char *end = memchr(text, properties[i].separator, len - at);
-			const size_t n = end ? (size_t)(end - text) : len - at;
+	const struct property_kind *kind = property_kind_find_n(PROPERTY_OF_ACCOUNT, key, key_len);
 
-			address_keys(text, n, properties[i].is_canonical, keys);
-			at += n + 1;
-		}
+	switch (kind ? kind->naming : PROPERTY_NAMING_NONE) {
+	case PROPERTY_NAMING_NONE:
+		break;
+	case PROPERTY_NAMING_LINES:
+		fields_keys(value, len, '\n', true, keys);
+		break;
+	case PROPERTY_NAMING_FIELDS:
+		fields_keys(value, len, '\0', false, keys);
+		break;
+	case PROPERTY_NAMING_LIST_ROW:
+		if (len > PERSON_HEAD)
+			fields_keys((const char *)value + PERSON_HEAD, len - PERSON_HEAD, '\0', false, keys);
+		break;
+	case PROPERTY_NAMING_SCRIPT:
+		script_keys(value, len, keys);
+		break;
+	case PROPERTY_NAMING_SHARE:
+		if (key_len > SHARE_HEAD && key[SHARE_HEAD] == 'g')
+			key_append(keys, naming_key(NAMING_SHARE, key + SHARE_HEAD + 1, key_len - SHARE_HEAD - 1));
+		break;
 	}
 }
 
