@@ -7,6 +7,7 @@
 
 #include "porcupined/jobs/sweep.h"
 #include "porcupined/mail/mail.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/notice/notice.h"
 #include "tools/lib/keel/cleanup.h"
@@ -69,12 +70,8 @@ static int warning_send(const struct sweep_visit *visit, uint64_t used, uint64_t
 static int warning_rearm(const struct sweep_visit *visit)
 {
 	const struct store_property_edit edit = { { WARNED_KEY }, .remove = true };
-	struct mail_submit update = {
-		.command = MAIL_UPDATE, .account = visit->account, .properties = &edit, .n_properties = 1
-	};
 
-	mail_submit(visit->node->mail, &update);
-	return update.call.error;
+	return property_edit(properties_of(visit->node->mail, visit->account), &edit, 1);
 }
 
 static bool usage_crosses(bool is_warned, uint64_t used, uint64_t threshold)

@@ -151,6 +151,39 @@ int property_change(struct properties properties, const char *key,
 	return -EAGAIN;
 }
 
+static int lsn_take(const struct store_property *property, void *arg)
+{
+	struct store_property *wanted = arg;
+
+	if (!strcmp(property->key, wanted->key))
+		wanted->lsn = property->lsn;
+	return 0;
+}
+
+int property_copy_refresh(struct properties site, const char *key, struct property_copy *copy,
+			  int (*install)(const struct keel_buffer *value))
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	struct store_property stored = { .key = key };
+	struct store_account account = { 0 };
+	int ret = site_find(&site, &account);
+
+	site.account = &account;
+	/* A listing of keys spares the transfer of a large value. */
+	if (!ret)
+		ret = property_list_keys(site, key, lsn_take, &stored);
+	if (ret && ret != -ENOENT)
+		return ret;
+	if (copy->is_installed && copy->lsn == stored.lsn && !memcmp(&copy->site, &account.id, sizeof(account.id)))
+		return 0;
+	ret = stored.lsn ? property_read(site, key, &value, &stored.lsn) : 0;
+	if (!ret)
+		ret = install(&value);
+	if (!ret)
+		*copy = (struct property_copy){ .site = account.id, .lsn = stored.lsn, .is_installed = true };
+	return ret;
+}
+
 int mail_account_reload(struct mail *mail, struct store_account *account)
 {
 	char ref[ACCOUNT_REF_SIZE];

@@ -53,6 +53,17 @@ struct property_draft {
 int property_change(struct properties properties, const char *key,
 		    int (*change)(struct property_draft *draft, void *arg), void *arg);
 
+/* The version of a site's property that this node has copied. A zeroed one is none. */
+struct property_copy {
+	struct store_id site; /* a node that joins a cluster gets another site's account */
+	uint64_t lsn;
+	bool is_installed;
+};
+
+/* Calls install() with the value, which is empty for an absent property, unless the copy is current. */
+int property_copy_refresh(struct properties site, const char *key, struct property_copy *copy,
+			  int (*install)(const struct keel_buffer *value));
+
 /* Finds the site's account, and creates it if no node has run on the store. */
 int mail_site_open(struct mail *mail, struct store_account *out);
 /* Reads the account's record again, also after a rename. Errors: -ENOENT. */

@@ -12,6 +12,7 @@
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/domain_limit.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
@@ -54,8 +55,7 @@ static int key_collect(const struct store_property *property, void *keys)
 }
 
 /* The index of roles also has the removed accounts, which undelete could bring back. */
-static int right_end(struct mail *mail, const struct store_account *site, const char *key, const char *domain,
-		     json_t *rows)
+static int right_end(struct mail *mail, const char *key, const char *domain, json_t *rows)
 {
 	const bool is_token = !strncmp(key, API_TOKEN_KEY, strlen(API_TOKEN_KEY));
 	const char *name = strchr(key, '/') + 1;
@@ -63,7 +63,7 @@ static int right_end(struct mail *mail, const struct store_account *site, const 
 	int ret;
 
 	if (is_token)
-		ret = row_reduce(mail, site, key, domain);
+		ret = row_reduce(mail, NULL, key, domain);
 	else
 		ret = account_ref_parse(name, &holder) ? row_reduce(mail, &holder, ROLE_KEY, domain) : 0;
 	if (ret <= 0)
@@ -79,17 +79,12 @@ int domain_rights_end(const struct admin *admin, const char *domain, json_t *row
 {
 	static const char *const prefixes[] = { API_TOKEN_KEY, ROLE_INDEX_KEY };
 	json_auto_t *keys = json_array();
-	struct store_account site;
-	int ret = admin_site_account(admin->mail, &site);
+	int ret = 0;
 
 	for (size_t i = 0; !ret && i < KEEL_COUNT(prefixes); i++)
-		ret = admin_list(admin->mail, &(struct mail_list){ .kind = MAIL_LIST_KEYS,
-								   .account = &site,
-								   .key = prefixes[i],
-								   .each_property = key_collect,
-								   .arg = keys });
+		ret = property_list_keys(properties_of_site(admin->mail), prefixes[i], key_collect, keys);
 	for (size_t i = 0; !ret && i < json_array_size(keys); i++)
-		ret = right_end(admin->mail, &site, json_string_value(json_array_get(keys, i)), domain, rows);
+		ret = right_end(admin->mail, json_string_value(json_array_get(keys, i)), domain, rows);
 	return ret;
 }
 
@@ -111,16 +106,14 @@ static int time_read(const struct admin *admin, const char *prefix, const char *
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
 	char key[STORE_PROPERTY_KEY_MAX];
-	struct store_account site;
-	int ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
+	int ret;
 
 	snprintf(key, sizeof(key), "%s%s", prefix, domain);
-	if (!ret)
-		ret = admin_property_read(admin->mail, &site, key, &value, &(uint64_t){ 0 });
+	ret = property_read(properties_of_site(admin->mail), key, &value, NULL);
 	*end = value.len ? strtoull(keel_buffer_text(&value), NULL, 10) : 0;
 	if (is_added)
 		*is_added = value.len && strchr(keel_buffer_text(&value), ' ');
-	return ret == -ENOENT ? 0 : ret;
+	return ret;
 }
 
 int domain_end_read(const struct admin *admin, const char *domain, uint64_t *end)
@@ -174,15 +167,11 @@ int domain_removal_record(const struct admin *admin, const char *domain)
 {
 	char key[STORE_PROPERTY_KEY_MAX], value[32];
 	struct store_property_edit edit = { .property = { .key = key, .value = value } };
-	struct store_account site;
-	int ret = admin_site_account(admin->mail, &site);
 
 	snprintf(key, sizeof(key), REMOVAL_KEY "%s", domain);
 	/* The cluster's clock may be ahead of this node's, which dates the marks of the addresses. */
 	edit.property.len = (size_t)snprintf(value, sizeof(value), "%" PRIu64, (uint64_t)time(NULL));
-	if (!ret)
-		ret = admin_property_edit(admin->mail, &site, &edit);
-	return ret;
+	return property_edit(properties_of_site(admin->mail), &edit, 1);
 }
 
 int domain_removal_follows(const struct admin *admin, const char *domain, uint64_t removed)

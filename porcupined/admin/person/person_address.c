@@ -11,6 +11,7 @@
 
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "tools/lib/keel/arena.h"
@@ -117,15 +118,10 @@ static int digests_store(struct mail *mail, const struct store_account *site, co
 	int ret = 0;
 
 	for (size_t i = 0; i < n && !ret; i++) {
-		struct mail_list list = { .call.synced = n > 1,
-					  .kind = MAIL_LIST_PROPERTIES,
-					  .account = &accounts[i],
-					  .key = APP_PASSWORD_FAMILY,
-					  .each_property = digest_collect,
-					  .arg = &digests };
+		const struct properties own = { .mail = mail, .account = &accounts[i], .synced = n > 1 };
 
 		digests.account = &accounts[i];
-		ret = admin_list(mail, &list);
+		ret = property_list(own, APP_PASSWORD_FAMILY, digest_collect, &digests);
 		if (ret == -ENOENT)
 			ret = 0;
 	}
@@ -139,14 +135,9 @@ static int digests_store(struct mail *mail, const struct store_account *site, co
 		edits[i].property =
 			(struct store_property){ marks[i].key, &marks[i].value, sizeof(marks[i].value),
 						 .expires = (uint64_t)time(NULL) + APP_PASSWORD_FORMER_SECONDS };
-	for (size_t at = 0; !ret && at < count; at += MARKS_MAX) {
-		struct mail_submit update = { .command = MAIL_UPDATE,
-					      .account = site,
-					      .properties = edits + at,
-					      .n_properties = count - at < MARKS_MAX ? count - at : MARKS_MAX };
-
-		ret = admin_submit(mail, &update);
-	}
+	for (size_t at = 0; !ret && at < count; at += MARKS_MAX)
+		ret = property_edit(properties_of(mail, site), edits + at,
+				    count - at < MARKS_MAX ? count - at : MARKS_MAX);
 	keel_buffer_free(&digests.marks);
 	return ret;
 }

@@ -4,10 +4,10 @@
 #include <unictype.h>
 #include <unistr.h>
 
+#include "porcupined/mail/property.h"
 #include "porcupined/node/command/pasted.h"
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/verb.h"
-#include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/message/fold.h"
 #include "tools/lib/keel/cleanup.h"
@@ -119,35 +119,23 @@ static int value_take(const struct store_property *property, void *out)
 	return 0;
 }
 
-static int value_read(struct mail *mail, struct mail_call mode, const struct store_account *holder, const char *key,
-		      struct display_name *out)
-{
-	struct mail_list list = {
-		mode, MAIL_LIST_PROPERTY, holder, .key = key, .each_property = value_take, .arg = out
-	};
-	const int ret = admin_list(mail, &list);
-
-	return ret == -ENOENT ? 0 : ret;
-}
-
 int person_name_read(struct mail *mail, struct mail_call mode, const struct store_account *account,
 		     struct display_name *out)
 {
 	const char *id = directory_account_id(account);
 	char key[STORE_PROPERTY_KEY_MAX];
-	struct store_account site;
-	struct mail_account find = { mode, QUEUE_ADDRESS, &site };
+	struct properties properties = { .mail = mail, .timeout_ms = mode.timeout_ms, .synced = mode.synced };
 	int ret = 0;
 
 	display_name_parse(NULL, 0, out);
 	if (id) {
 		snprintf(key, sizeof(key), DISPLAY_NAME_ENTRY_KEY "%s", id);
-		ret = mail_account(mail, &find) == MAIL_DONE ? value_read(mail, mode, &site, key, out)
-							     : find.call.error;
+		ret = property_visit(properties, key, value_take, out);
 	}
-	if ((ret && ret != -ENOENT) || *out->shown)
+	if (ret || *out->shown)
 		return ret;
-	return value_read(mail, mode, account, DISPLAY_NAME_KEY, out);
+	properties.account = account;
+	return property_visit(properties, DISPLAY_NAME_KEY, value_take, out);
 }
 
 ADMIN_RUN(admin_user_name_set)

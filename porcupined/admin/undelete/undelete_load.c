@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "porcupined/admin/undelete/undelete.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/share/share.h"
 
 static int target_collect(const struct store_mailbox *mailbox, void *targets)
@@ -60,24 +61,14 @@ int undelete_plan_load(const struct admin *admin, const struct store_account *ac
 	struct mail_list live = {
 		.kind = MAIL_LIST_MAILBOXES, .account = account, .each_mailbox = target_collect, .arg = &plan->targets
 	};
-	struct mail_list deleted = { .kind = MAIL_LIST_PROPERTIES,
-				     .account = account,
-				     .key = KEPT_MAILBOX_KEY,
-				     .each_property = mailbox_collect,
-				     .arg = &plan->mailboxes };
-	struct mail_list shares = { .kind = MAIL_LIST_PROPERTIES,
-				    .account = account,
-				    .key = SHARE_KEY,
-				    .each_property = share_mark,
-				    .arg = plan };
 	int ret = undelete_entries_load(mail, account, &plan->entries);
 
 	if (!ret)
 		ret = admin_list(mail, &live);
 	if (!ret)
-		ret = admin_list(mail, &deleted);
+		ret = property_list(properties_of(mail, account), KEPT_MAILBOX_KEY, mailbox_collect, &plan->mailboxes);
 	if (!ret)
-		ret = admin_list(mail, &shares);
+		ret = property_list(properties_of(mail, account), SHARE_KEY, share_mark, plan);
 	for (size_t i = 0; !ret && plan->entries.len && i < UNDELETE_COUNT(plan->targets, struct undelete_target); i++)
 		ret = present_load(mail, account, plan, i);
 	if (!ret)

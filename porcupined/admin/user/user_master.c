@@ -4,20 +4,18 @@
 #include <string.h>
 
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/property.h"
 
-#define ATTEMPTS_MAX 16
-
-static int flag_store(const struct admin *admin, const struct store_account *account, bool master)
+static int flag_store(struct mail *mail, const struct store_account *account, void *master)
 {
 	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, *account };
 
 	edit.account.flags &= ~(uint32_t)STORE_ACCOUNT_MASTER;
-	if (master)
+	if (*(const bool *)master)
 		edit.account.flags |= STORE_ACCOUNT_MASTER;
 	if (edit.account.flags == account->flags)
 		return 0;
-	return admin_submit(admin->mail,
-			    &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
+	return admin_submit(mail, &(struct mail_submit){ .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 });
 }
 
 static int master_set(const struct admin *admin, json_t *request, bool master, json_t **result,
@@ -25,18 +23,14 @@ static int master_set(const struct admin *admin, json_t *request, bool master, j
 {
 	char address[STORE_ADDRESS_MAX];
 	struct store_account account;
-	unsigned attempts = 0;
 	int ret = admin_address(request, address, error);
 
+	if (!ret)
+		ret = admin_account(admin, address, &account, error);
 	if (ret)
 		return ret;
 	/* A client changes the record too, by activating a script. */
-	do {
-		ret = admin_account(admin, address, &account, error);
-		if (ret)
-			return ret;
-		ret = flag_store(admin, &account, master);
-	} while (ret == -ESTALE && ++attempts < ATTEMPTS_MAX);
+	ret = mail_account_change(admin->mail, &account, flag_store, &master);
 	if (ret)
 		return admin_change_failed(admin, ret, "not stored", error);
 	*result = json_pack("{s:s, s:b}", "address", address, "master", master);

@@ -4,18 +4,13 @@
 #include <errno.h>
 #include <string.h>
 
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/share/share.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define TIMEOUT_MS 20000
-
-static int grants_take(const struct store_property *property, void *lines)
-{
-	keel_buffer_clear(lines);
-	return keel_buffer_append(lines, property->value, property->len);
-}
 
 static bool grants_have(const struct keel_buffer *lines, const char *name)
 {
@@ -45,17 +40,12 @@ static int grants_have_former(struct mail *mail, const struct keel_buffer *lines
 static int author_is_granted(struct mail *mail, const struct store_account *account, const char *address)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer lines = { 0 };
-	struct mail_list list = { .call.timeout_ms = TIMEOUT_MS,
-				  .kind = MAIL_LIST_PROPERTY,
-				  .account = account,
-				  .key = QUEUE_GRANTS_KEY,
-				  .each_property = grants_take,
-				  .arg = &lines };
+	const struct properties own = { .mail = mail, .account = account, .timeout_ms = TIMEOUT_MS };
 	const char *domain = strrchr(address, '@');
-	int ret = 0;
+	int ret = property_read(own, QUEUE_GRANTS_KEY, &lines, NULL);
 
-	if (mail_list(mail, &list) != MAIL_DONE && list.call.error != -ENOENT)
-		return list.call.error;
+	if (ret)
+		return ret;
 	if (domain && lines.len) {
 		if (grants_have(&lines, address) || grants_have(&lines, domain))
 			return 1;

@@ -7,7 +7,7 @@
 
 #include "porcupined/admin/verb.h"
 #include "porcupined/jobs/junk/build.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/script/senders.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/mail/value/senders.h"
@@ -33,7 +33,7 @@ static struct {
 	_Atomic bool yields;
 	struct keel_buffer exempt; /* a set of domains */
 	_Atomic bool is_outdated;  /* the settings have changed, or the job has failed */
-	_Atomic uint64_t lsn;      /* of the copied record; 0 makes the next refresh read it again */
+	_Atomic bool needs_copy;   /* the next refresh installs the model again */
 } current = { .lock = PTHREAD_MUTEX_INITIALIZER };
 
 /* Both are held during calls to other nodes. The second bounds the memory. */
@@ -76,7 +76,7 @@ bool junk_configure(const struct rules *rules)
 	current.exempt = exempt;
 	current.off_reason = off_reason;
 	current.yields = rules->settings.junk_filter == JUNK_FILTER_AUTO && rules->milter.inbound.n;
-	current.lsn = 0;
+	current.needs_copy = true;
 	if (has_changed)
 		current.is_outdated = true;
 	if (off_reason)
@@ -97,112 +97,57 @@ bool junk_yields_to_milters(void)
 
 /* ---- the node's copy ---- */
 
-struct record {
-	const char *key;
-	struct store_account site;
-	uint64_t lsn; /* 0: there is none */
-	struct junk_model model;
-};
-
-static int record_take(const struct store_property *property, void *arg)
+static int model_install(const struct keel_buffer *value)
 {
-	struct record *record = arg;
+	struct junk_model model = { 0 };
+	int ret = value->len ? junk_model_decode(&model, value->data, value->len) : 0;
 
-	if (strcmp(property->key, record->key) != 0)
-		return 0;
-	record->lsn = property->lsn;
-	if (!property->value)
-		return 0;
-	return junk_model_decode(&record->model, property->value, property->len);
-}
-
-static int record_read(struct mail *mail, enum mail_list_kind kind, struct record *record)
-{
-	const struct mail_call call = { .timeout_ms = CALL_TIMEOUT_MS };
-	struct mail_account find = { .call = call, .address = QUEUE_ADDRESS, .account = &record->site };
-	struct mail_list list = { .call = call,
-				  .kind = kind,
-				  .account = &record->site,
-				  .key = record->key,
-				  .each_property = record_take,
-				  .arg = record };
-
-	record->lsn = 0;
-	if (mail_account(mail, &find) != MAIL_DONE)
-		return find.call.error == -ENOENT ? 0 : find.call.error;
-	mail_list(mail, &list);
-	return list.call.error == -ENOENT ? 0 : list.call.error;
-}
-
-static int record_install(struct record *record)
-{
-	int ret;
-
-	pthread_mutex_lock(&current.lock);
-	for (size_t i = 0; i < junk_set_count(&current.exempt); i++)
-		junk_set_remove(&record->model.domains, junk_set_get(&current.exempt, i));
-	ret = junk_copy_set(record->lsn && !current.off_reason ? &record->model : NULL);
-	current.lsn = ret ? 0 : record->lsn;
-	pthread_mutex_unlock(&current.lock);
+	if (!ret) {
+		pthread_mutex_lock(&current.lock);
+		for (size_t i = 0; i < junk_set_count(&current.exempt); i++)
+			junk_set_remove(&model.domains, junk_set_get(&current.exempt, i));
+		ret = junk_copy_set(value->len && !current.off_reason ? &model : NULL);
+		pthread_mutex_unlock(&current.lock);
+	}
+	junk_model_exit(&model);
 	return ret;
 }
 
-/* After a failure, the node goes on with the copy that it has. */
-static int copy_refresh(struct mail *mail)
+static int senders_install(const struct keel_buffer *value)
 {
-	struct record record = { .key = PROPERTY };
-	int ret = record_read(mail, MAIL_LIST_KEYS, &record);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 }, index = { 0 };
+	int ret = value->len ? sender_list_parse(value, &list) : 0;
 
-	if (ret || (record.lsn && record.lsn == current.lsn))
-		return ret;
-	if (record.lsn)
-		ret = record_read(mail, MAIL_LIST_PROPERTY, &record);
 	if (!ret)
-		ret = record_install(&record);
-	junk_model_exit(&record.model);
+		ret = sender_index_format(&list, &index);
+	return ret ? ret : site_senders_set(index.data, index.len);
+}
+
+static struct property_copy model_copy, senders_copy; /* under refresh_lock */
+
+/* After a failure, the node goes on with the copy that it has. */
+static int copy_refresh(const struct node *node, const char *key, struct property_copy *copy,
+			int (*install)(const struct keel_buffer *value))
+{
+	const struct properties site = { .mail = node->mail, .timeout_ms = CALL_TIMEOUT_MS };
+	int ret;
+
+	pthread_mutex_lock(&refresh_lock);
+	if (atomic_exchange(&current.needs_copy, false))
+		model_copy.is_installed = false;
+	ret = property_copy_refresh(site, key, copy, install);
+	pthread_mutex_unlock(&refresh_lock);
 	return ret;
 }
 
 int junk_refresh(const struct node *node)
 {
-	int ret;
-
-	pthread_mutex_lock(&refresh_lock);
-	ret = copy_refresh(node->mail);
-	pthread_mutex_unlock(&refresh_lock);
-	return ret;
-}
-
-/* With refresh_lock. */
-static int senders_refresh(struct mail *mail)
-{
-	static struct record copied;
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 }, index = { 0 };
-	struct record record = { .key = SITE_SENDERS_KEY };
-	int ret = record_read(mail, MAIL_LIST_KEYS, &record);
-
-	/* A node that joins a cluster gets another site's account. */
-	if (ret || (record.lsn == copied.lsn && account_is_same(&record.site, &copied.site)))
-		return ret;
-	if (record.lsn)
-		ret = site_list_load(mail, &record.site, &list, &record.lsn);
-	if (!ret)
-		ret = sender_index_format(&list, &index);
-	if (!ret)
-		ret = site_senders_set(index.data, index.len);
-	if (!ret)
-		copied = record;
-	return ret;
+	return copy_refresh(node, PROPERTY, &model_copy, model_install);
 }
 
 int junk_senders_refresh(const struct node *node)
 {
-	int ret;
-
-	pthread_mutex_lock(&refresh_lock);
-	ret = senders_refresh(node->mail);
-	pthread_mutex_unlock(&refresh_lock);
-	return ret;
+	return copy_refresh(node, SITE_SENDERS_KEY, &senders_copy, senders_install);
 }
 
 static enum job_outcome copy_step(struct job_step *step)
@@ -244,7 +189,6 @@ static int model_store(const struct node *node, const struct junk_model *model)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
 	struct store_property_edit edit = { .property = { .key = PROPERTY, .expires = model->built + LIFETIME } };
-	struct store_account site;
 	int ret = junk_refresh(node);
 
 	/* A record of another format is replaced. */
@@ -254,9 +198,7 @@ static int model_store(const struct node *node, const struct junk_model *model)
 	edit.property.value = value.data;
 	edit.property.len = value.len;
 	if (!ret)
-		ret = admin_site_account(node->mail, &site);
-	if (!ret)
-		ret = admin_property_edit(node->mail, &site, &edit);
+		ret = property_edit(properties_of_site(node->mail), &edit, 1);
 	return ret ? ret : junk_refresh(node);
 }
 

@@ -6,21 +6,17 @@
 #include "porcupined/admin/sender_edit.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/jobs/junk/junk.h"
-#include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/script/senders.h"
 #include "tools/lib/keel/cleanup.h"
 
 ADMIN_RUN(site_senders_list_run)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
-	struct store_account site;
 	int ret = junk_senders_refresh(admin->node);
 
 	if (!ret)
-		ret = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
-	if (!ret)
-		ret = site_list_load(admin->mail, &site, &list, &(uint64_t){ 0 });
-	if (ret && ret != -ENOENT)
+		ret = senders_load(admin->mail, NULL, &list);
+	if (ret)
 		return admin_say(error, ret, "cannot read the site's sender list: %s", strerror(-ret));
 	*result = json_pack("{s:o}", "senders", sender_list_describe(&list));
 	return 0;
@@ -28,11 +24,8 @@ ADMIN_RUN(site_senders_list_run)
 
 static int list_change(const struct admin *admin, bool (*edit)(struct keel_buffer *list, void *arg), void *arg)
 {
-	struct store_account site;
-	int ret = admin_site_account(admin->mail, &site);
+	const int ret = site_list_change(admin->mail, edit, arg);
 
-	if (!ret)
-		ret = site_list_change(admin->mail, &site, edit, arg);
 	/* If this fails, the job junk-copy tries again and reports it. */
 	if (!ret)
 		junk_senders_refresh(admin->node);

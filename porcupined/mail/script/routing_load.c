@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/script/routing.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -52,20 +53,6 @@ static struct store_property edit_outcome(const struct store_property_edit *edit
 	return edit->property;
 }
 
-static int source_read(struct mail *mail, struct mail_call call, const struct store_account *account, const char *key,
-		       struct keel_buffer *source)
-{
-	struct mail_list list = { .call = call,
-				  .kind = MAIL_LIST_PROPERTY,
-				  .account = account,
-				  .key = key,
-				  .each_property = value_take,
-				  .arg = source };
-
-	mail_list(mail, &list);
-	return list.call.error == -ENOENT ? 0 : list.call.error;
-}
-
 static int global_read(const struct loading *loading, const char *key, struct keel_buffer *source)
 {
 	const struct mail_call briefly = { .timeout_ms = GLOBAL_TIMEOUT_MS };
@@ -78,7 +65,9 @@ static int global_read(const struct loading *loading, const char *key, struct ke
 		return 0;
 	if (mail_account(loading->mail, &find) != MAIL_DONE)
 		return find.call.error == -ENOENT ? 0 : find.call.error;
-	return source_read(loading->mail, briefly, &site, key, source);
+	return property_read(
+		(struct properties){ .mail = loading->mail, .account = &site, .timeout_ms = GLOBAL_TIMEOUT_MS }, key,
+		source, NULL);
 }
 
 static int included_read(void *arg, bool global, const char *name, struct keel_buffer *source)
@@ -98,7 +87,7 @@ static int included_read(void *arg, bool global, const char *name, struct keel_b
 		if (!strcmp(edited.key, key))
 			return value_take(&edited, source);
 	}
-	return source_read(loading->mail, (struct mail_call){ 0 }, loading->account, key, source);
+	return property_read(properties_of(loading->mail, loading->account), key, source, NULL);
 }
 
 int routing_load_edited(struct routing *routing, struct mail *mail, const struct store_account *account,
@@ -116,18 +105,12 @@ int routing_load_edited(struct routing *routing, struct mail *mail, const struct
 		.edits = edits,
 		.n_edits = n_edits,
 	};
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = account,
-				  .key = SCRIPT_KEY_ACTIVE,
-				  .each_property = active_take,
-				  .arg = &loading.input };
 	int ret;
 
 	/* Without the flag, deliveries read neither a script nor a preset. */
 	if (!(account->flags & STORE_ACCOUNT_SCRIPTED))
 		return 0;
-	mail_list(mail, &list);
-	ret = list.call.error;
+	ret = property_list(properties_of(mail, account), SCRIPT_KEY_ACTIVE, active_take, &loading.input);
 	for (size_t i = 0; !ret && i < n_edits; i++) {
 		const struct store_property edited = edit_outcome(&edits[i]);
 

@@ -3,46 +3,19 @@
 
 #include <errno.h>
 
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/value/senders.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ATTEMPTS_MAX 64 /* each failed one means that another change has succeeded */
 
-struct loading {
-	struct keel_buffer value;
-	uint64_t lsn;
-};
-
-static int value_take(const struct store_property *property, void *arg)
-{
-	struct loading *loading = arg;
-
-	loading->lsn = property->lsn;
-	keel_buffer_clear(&loading->value);
-	return keel_buffer_append(&loading->value, property->value, property->len);
-}
-
-static int list_load(struct mail *mail, const struct store_account *account, const char *key, struct keel_buffer *list,
-		     uint64_t *lsn)
-{
-	struct loading loading = { 0 };
-	struct mail_list request = {
-		.kind = MAIL_LIST_PROPERTY, .account = account, .key = key, .each_property = value_take, .arg = &loading
-	};
-	int ret = 0;
-
-	if (mail_list(mail, &request) == MAIL_DONE)
-		ret = sender_list_parse(&loading.value, list);
-	else if (request.call.error != -ENOENT)
-		ret = request.call.error;
-	keel_buffer_free(&loading.value);
-	*lsn = loading.lsn;
-	return ret;
-}
-
 int senders_load(struct mail *mail, const struct store_account *account, struct keel_buffer *list)
 {
-	return list_load(mail, account, SENDERS_KEY, list, &(uint64_t){ 0 });
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	const int ret =
+		property_read(properties_of(mail, account), account ? SENDERS_KEY : SITE_SENDERS_KEY, &value, NULL);
+
+	return ret || !value.len ? ret : sender_list_parse(&value, list);
 }
 
 /* The account's lsn guards against a concurrent change, and its new value outdates every node's cached index. */
@@ -99,38 +72,25 @@ int senders_change(struct mail *mail, const struct store_account *account,
 	return ret == -ESTALE ? -EAGAIN : ret;
 }
 
-int site_list_load(struct mail *mail, const struct store_account *site, struct keel_buffer *list, uint64_t *lsn)
+struct change {
+	bool (*edit)(struct keel_buffer *list, void *arg);
+	void *arg;
+};
+
+static int draft_change(struct property_draft *draft, void *arg)
 {
-	return list_load(mail, site, SITE_SENDERS_KEY, list, lsn);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
+	const struct change *change = arg;
+	const int ret = draft->value.len ? sender_list_parse(&draft->value, &list) : 0;
+
+	if (ret)
+		return ret;
+	draft->is_unchanged = !change->edit(&list, change->arg);
+	keel_buffer_clear(&draft->value);
+	return sender_list_format(&list, &draft->value) ? -ENOMEM : 0;
 }
 
-static int site_list_store(struct mail *mail, const struct store_account *site, const struct keel_buffer *list,
-			   uint64_t lsn)
+int site_list_change(struct mail *mail, bool (*edit)(struct keel_buffer *list, void *arg), void *arg)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
-	struct store_property_edit edit = { .condition = lsn ? STORE_IF_SAME : STORE_IF_ABSENT, .remove = !list->len };
-	struct mail_submit request = { .command = MAIL_UPDATE, .account = site, .properties = &edit, .n_properties = 1 };
-
-	if (sender_list_format(list, &value))
-		return -ENOMEM;
-	edit.property =
-		(struct store_property){ .key = SITE_SENDERS_KEY, .value = value.data, .len = value.len, .lsn = lsn };
-	mail_submit(mail, &request);
-	return request.call.error == -EEXIST ? -ESTALE : request.call.error;
-}
-
-int site_list_change(struct mail *mail, const struct store_account *site,
-		     bool (*edit)(struct keel_buffer *list, void *arg), void *arg)
-{
-	int ret = -ESTALE;
-
-	for (unsigned attempt = 0; ret == -ESTALE && attempt < ATTEMPTS_MAX; attempt++) {
-		KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
-		uint64_t lsn;
-
-		ret = site_list_load(mail, site, &list, &lsn);
-		if (!ret && edit(&list, arg))
-			ret = site_list_store(mail, site, &list, lsn);
-	}
-	return ret == -ESTALE ? -EAGAIN : ret;
+	return property_change(properties_of_site(mail), SITE_SENDERS_KEY, draft_change, &(struct change){ edit, arg });
 }

@@ -6,14 +6,12 @@
 #include "porcupined/filter/junk/sender_list.h"
 #include "porcupined/mail/mail.h"
 
-/* Appends the entries. */
+/* Appends the entries. The account NULL is the site. */
 int senders_load(struct mail *mail, const struct store_account *account, struct keel_buffer *list);
 /* edit() returns whether it has changed the list. It runs again if another change came first. */
 int senders_change(struct mail *mail, const struct store_account *account,
 		   bool (*edit)(struct keel_buffer *list, void *arg), void *arg);
-/* The same for the site's list, which is in the account QUEUE_ADDRESS. lsn gets its revision, or 0 if there is none. */
-int site_list_load(struct mail *mail, const struct store_account *site, struct keel_buffer *list, uint64_t *lsn);
-int site_list_change(struct mail *mail, const struct store_account *site,
-		     bool (*edit)(struct keel_buffer *list, void *arg), void *arg);
+/* The same for the site's list. */
+int site_list_change(struct mail *mail, bool (*edit)(struct keel_buffer *list, void *arg), void *arg);
 
 #endif
