@@ -81,7 +81,7 @@ struct envelope_target {
 	enum envelope_listing listing;
 	bool is_listed_by_site;
 	enum envelope_forwarding forwarding; /* set by envelope_deliveries() */
-	bool has_owner;                      /* likewise: a failed copy goes to the account of the alias's name */
+	const char *owner_ref;               /* likewise: the account of the alias's name, which gets a failed copy */
 	bool has_senders;                    /* the account has a sender list */
 	bool has_no_room;                    /* see MAIL_TARGET_NO_ROOM */
 	bool has_left;                       /* see account_has_left() */
@@ -149,7 +149,7 @@ struct envelope_message {
 	uint64_t size;
 	uint32_t flags, queue_flags; /* of entries for accounts, and in the queue */
 	uint8_t ret;
-	struct queue_entry entry; /* id, message_id, envid, signer and account count */
+	struct queue_entry entry; /* id, message_id, envid, signer, account and account_ref count */
 	bool spam;                /* by a milter or the verification; see envelope_verdict() */
 	bool is_marked;           /* with is_forged: by a milter too */
 	bool is_forged;           /* by the verification */
@@ -200,6 +200,8 @@ struct envelope_queued {
 /* Returns a copy that lasts as long as the envelope, or NULL. */
 void *envelope_keep(struct envelope *e, const void *data, size_t n);
 const char *envelope_keep_text(struct envelope *e, const char *text);
+/* The same for the reference of an ENVELOPE_ACCOUNT. */
+const char *envelope_keep_ref(struct envelope *e, const struct envelope_target *target);
 /* The delivered-to text of an account's copy. */
 const char *envelope_delivered_to(struct envelope *e, const struct envelope_target *target);
 /* Adds a copy for an account. A filing without a mailbox selects the default one. */
@@ -210,6 +212,9 @@ struct envelope_queued envelope_queued_init(const struct envelope *e, const stru
 					    const struct envelope_target *target);
 void envelope_queue(struct envelope *e, const struct envelope_message *message, const struct envelope_queued *queued);
 
+/* Takes one recipient's targets. Returns the account whose own address that is, or NULL. */
+const struct envelope_target *envelope_owner_find(const struct envelope *e, const struct envelope_target *rows,
+						  size_t n);
 /* Whether the target's verdict lets the message be forwarded to another domain. */
 bool envelope_may_forward(const struct envelope_message *message, const struct envelope_target *target);
 /* For envelope_deliveries(). Sets the forwarding of one recipient's targets, and adds the entries of their notices. */

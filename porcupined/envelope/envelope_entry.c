@@ -47,6 +47,19 @@ static void delivery_add(struct envelope *e, struct store_delivery *delivery, co
 
 /* ---- accounts ---- */
 
+static const char *target_ref_format(const struct envelope_target *target, char out[ACCOUNT_REF_SIZE])
+{
+	account_ref_format(&(struct store_account){ .id = target->account, .bucket = target->bucket }, out);
+	return out;
+}
+
+const char *envelope_keep_ref(struct envelope *e, const struct envelope_target *target)
+{
+	char ref[ACCOUNT_REF_SIZE];
+
+	return envelope_keep_text(e, target_ref_format(target, ref));
+}
+
 const char *envelope_delivered_to(struct envelope *e, const struct envelope_target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
@@ -217,8 +230,9 @@ static void target_queue(struct envelope *e, const struct envelope_message *mess
 		if (target->forwarding == ENVELOPE_FORWARDING_HELD)
 			queued.flags |= QUEUE_HELD;
 		/* Otherwise the postmaster would get to read the account's mail. */
-		if (target->has_owner)
+		if (target->owner_ref)
 			queued.flags |= QUEUE_KEEP;
+		queued.entry.alias_ref = target->owner_ref;
 	} else if (target->kind == ENVELOPE_RELAY) {
 		queued.entry.fields = relay_fields_keep(e, target);
 	} else if (target->kind == ENVELOPE_LIST) {
@@ -242,8 +256,11 @@ static void recipient_route(struct envelope *e, const struct envelope_message *m
 			    const struct envelope_target *rows, size_t n)
 {
 	struct envelope_queued queued = envelope_queued_init(e, message, &rows[n - 1]);
+	const struct envelope_target *owner = n == 1 ? rows : envelope_owner_find(e, rows, n);
 	bool wanted = false;
 
+	if (owner && owner->kind == ENVELOPE_ACCOUNT && !rows->is_for_site)
+		queued.entry.recipient_ref = envelope_keep_ref(e, owner);
 	for (size_t i = 0; i < n; i++)
 		wanted |= !rows[i].repeated && rows[i].kind != ENVELOPE_DISCARD;
 	queued.recipient = rows->is_for_site ? MAIL_SITE_POSTMASTER : envelope_text(e, rows->recipient);
@@ -342,13 +359,15 @@ void envelope_trace(const struct envelope *e, const struct envelope_message *mes
 		const struct envelope_target *target = &rows[i];
 		const char *address = envelope_text(e, target->address);
 		const enum envelope_outcome outcome = envelope_original(e, target)->outcome;
-		char reason[64];
+		char reason[64], ref[ACCOUNT_REF_SIZE];
 
 		if (notice_is_success(target->notice) || (target->repeated && target->notice))
 			continue;
 		event.kind = outcome ? outcomes[outcome] : kinds[target->kind];
 		event.recipient = envelope_text(e, target->recipient);
 		event.mailbox = strcmp(address, event.recipient) != 0 ? address : NULL;
+		event.mailbox_ref = target->kind == ENVELOPE_ACCOUNT ? target_ref_format(target, ref)
+								     : target->owner_ref;
 		event.reason = target_reason(message, target, reason, sizeof(reason));
 		if (target->forwarding != ENVELOPE_FORWARDING_SENT) {
 			const bool dropped = target->forwarding == ENVELOPE_FORWARDING_KEPT;

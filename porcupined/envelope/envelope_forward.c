@@ -23,8 +23,8 @@ static bool recipient_is_account(const char *recipient, const char *account)
 	return !strncasecmp(recipient, account, len) && (recipient[len] == '@' || recipient[len] == '+');
 }
 
-/* Returns the account that forwards its own mail by an alias of its name, or NULL. */
-static const struct envelope_target *owner_find(const struct envelope *e, const struct envelope_target *rows, size_t n)
+const struct envelope_target *envelope_owner_find(const struct envelope *e, const struct envelope_target *rows,
+						  size_t n)
 {
 	for (const struct envelope_target *row = rows; row < rows + n; row++)
 		if (row->kind == ENVELOPE_ACCOUNT &&
@@ -64,12 +64,14 @@ void envelope_forwards_decide(struct envelope *e, const struct envelope_message 
 			      size_t n)
 {
 	const struct envelope_target *owner;
+	const char *owner_ref;
 
 	if (!targets_have(rows, n, ENVELOPE_FORWARD))
 		return;
-	owner = owner_find(e, rows, n);
+	owner = envelope_owner_find(e, rows, n);
+	owner_ref = owner ? envelope_keep_ref(e, owner) : NULL;
 	for (struct envelope_target *row = rows; row < rows + n; row++) {
-		row->has_owner = owner != NULL;
+		row->owner_ref = owner_ref;
 		if (row->kind != ENVELOPE_FORWARD || envelope_may_forward(message, owner ? owner : row))
 			continue;
 		/* A colleague's copy does not serve an outside member of a group. */

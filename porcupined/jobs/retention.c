@@ -263,13 +263,15 @@ static int survey_plan(struct survey *survey)
 static void expiry_report(const struct survey *survey, const struct store_mailbox *mailbox, size_t n)
 {
 	const bool is_trash = survey_is_trash(survey, mailbox);
-	char reason[STORE_NAME_MAX + 64];
+	char reason[STORE_NAME_MAX + 64], ref[ACCOUNT_REF_SIZE];
 
+	account_ref_format(survey->visit->account, ref);
 	keel_count_by(is_trash ? &node_metric.expired_trash : &node_metric.expired_junk, n);
 	snprintf(reason, sizeof(reason), "%zu message%s from %s, by retention.%s", n, n == 1 ? "" : "s", mailbox->name,
 		 is_trash ? "trash" : "junk");
 	trace_event(survey->visit->node->trace,
-		    &(struct trace_event){ "expired", .account = survey->visit->account->address, .reason = reason });
+		    &(struct trace_event){ "expired", .account = survey->visit->account->address, .account_ref = ref,
+					   .reason = reason });
 }
 
 /* Expunges one batch of the messages below that UID. Returns 0, SWEEP_AGAIN if it was full, or -errno. */

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/alias_digest.h"
 #include "tools/lib/keel/container.h"
@@ -81,4 +82,18 @@ int used_name_read(struct mail *mail, const char *name, struct used_name *out)
 	used_name_find(mail, name, &request);
 	*out = request.mark;
 	return request.call.error;
+}
+
+int used_name_since(struct mail *mail, const struct store_account *account, uint64_t *out)
+{
+	struct used_name mark;
+	int ret = used_name_read(mail, account->address, &mark);
+
+	*out = 0;
+	if (ret || !used_name_time(&mark))
+		return ret;
+	ret = person_has_id(mail, account, &mark.owner);
+	if (!ret)
+		*out = used_name_time(&mark);
+	return ret < 0 ? ret : 0;
 }

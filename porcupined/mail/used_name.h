@@ -37,6 +37,8 @@ const char *used_name_key(const char *name, char out[USED_NAME_KEY_SIZE]);
 enum mail_outcome used_name_find(struct mail *mail, const char *name, struct used_name_request *request);
 /* Blocks. Returns 0 or -errno. */
 int used_name_read(struct mail *mail, const char *name, struct used_name *out);
+/* The same for the time at which another person last gave up the account's address, which is 0 if none has. */
+int used_name_since(struct mail *mail, const struct store_account *account, uint64_t *out);
 
 static inline uint64_t used_name_time(const struct used_name *mark)
 {

@@ -172,6 +172,7 @@ struct outbound {
 	size_t settling;                                 /* transactions that are being stored */
 	const struct queue_transport *_Atomic transport; /* see peers.h */
 	struct keel_worker_pool *askers;                 /* NULL before the first question */
+	struct keel_worker_pool *finders;                /* of the recipients of DSNs; NULL before the first */
 	uint64_t inquiry_due;                            /* monotonic seconds */
 	struct outbound_queue *delegated;
 	uint64_t incarnation; /* changes when delegated items are lost */

@@ -11,16 +11,17 @@
 #include "porcupined/keys/keyring.h"
 #include "porcupined/mail/postmaster.h"
 #include "porcupined/mail/queue/report.h"
-#include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/message/message.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
+#include "porcupined/queue/dsn_person.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
 
-#define HEADER_MAX (64u << 10)  /* bytes of the original header that a DSN returns */
+#define HEADER_MAX (64u << 10) /* bytes of the original header that a DSN returns */
+#define FINDER_THREADS 2
 #define RETURN_MAX (256u << 10) /* bytes of a message up to which RET=FULL is honoured */
 
 struct dsn {
@@ -39,7 +40,9 @@ struct dsn {
 	struct keel_buffer address; /* the sender, not quoted */
 	char *local_part;
 	struct mail_resolve sender;
-	struct used_name_request used; /* of the sender's address */
+	struct keel_worker_job job;
+	struct dsn_person person;
+	struct keel_buffer followed; /* the person's present address, quoted, if the report goes there */
 	struct mail_targets targets;
 	struct envelope envelope;
 	struct mail_read read;
@@ -96,10 +99,19 @@ void dsn_free(struct dsn **dsn)
 	mail_body_close(&taken->body);
 	keel_buffer_free(&taken->header);
 	keel_buffer_free(&taken->address);
+	keel_buffer_free(&taken->followed);
 	free(taken->local_part);
 	mail_targets_free(&taken->targets);
 	envelope_free(&taken->envelope);
 	free(taken);
+}
+
+/* The quoted address that gets the sender's DSN, or the copy. */
+static const char *dsn_path(const struct dsn *dsn)
+{
+	if (dsn->followed.len)
+		return (const char *)dsn->followed.data;
+	return dsn->keep ? dsn->item->entry.alias : dsn->item->sender;
 }
 
 /* Decodes into room that was reserved, so that earlier results stay where they are. */
@@ -124,7 +136,7 @@ static int dsn_format(struct dsn *dsn, bool is_for_postmaster, struct keel_buffe
 	struct queue_failure failures[SMTP_CLIENT_RECIPIENTS];
 	struct queue_report report = { .hostname = rules->hostname,
 				       .postmaster = *dsn->author ? dsn->author : MAIL_SITE_POSTMASTER,
-				       .sender = dsn->item->sender,
+				       .sender = dsn_path(dsn),
 				       .id = id,
 				       .now = (uint64_t)time(NULL),
 				       .arrived = message->date,
@@ -171,7 +183,7 @@ static bool dsn_needs_job(const struct dsn *dsn)
 static const char *dsn_local_domain(const struct dsn *dsn)
 {
 	const struct item *item = dsn->item;
-	const char *address = dsn->sender.local ? item->sender : NULL, *at;
+	const char *address = dsn->sender.local ? dsn_path(dsn) : NULL, *at;
 
 	if (queue_flags_notice(item->message.flags) || queue_flags_job(item->message.flags))
 		address = item->recipient;
@@ -272,7 +284,11 @@ static bool copy_select(struct dsn *dsn)
 	bool found = false;
 
 	for (size_t i = 0; i < n; i++) {
-		if (strcmp(envelope_text(&dsn->envelope, rows[i].address), dsn->item->entry.alias) != 0)
+		const bool is_owner =
+			dsn->followed.len ? !memcmp(&rows[i].account, &dsn->person.account.id, sizeof(rows[i].account))
+					  : !strcmp(envelope_text(&dsn->envelope, rows[i].address), dsn_path(dsn));
+
+		if (!is_owner)
 			rows[i].kind = ENVELOPE_DISCARD;
 		found |= rows[i].kind == ENVELOPE_ACCOUNT;
 	}
@@ -286,9 +302,8 @@ static void copy_abandon(struct dsn *dsn)
 
 	dsn->keep = dsn->to_owner = false;
 	envelope_free(&dsn->envelope);
-	keel_buffer_free(&dsn->address);
+	keel_buffer_free(&dsn->followed);
 	keel_buffer_free(&dsn->header);
-	free(keel_take(dsn->local_part));
 	dsn->to_sender = *dsn->item->sender && (!notify || notify & SMTP_NOTIFY_FAILURE);
 	dsn_prepare(dsn, dsn->submit, dsn->done);
 }
@@ -315,7 +330,7 @@ static int dsn_queue_jobs(struct dsn *dsn, const struct envelope_message *messag
 	ret = dsn_format(dsn, false, &text);
 	if (ret)
 		return ret;
-	queued.recipient = dsn->item->sender;
+	queued.recipient = dsn_path(dsn);
 	queued.entry.id = dsn->id;
 	queued.text = &text;
 	envelope_queue(&dsn->envelope, message, &queued);
@@ -357,16 +372,22 @@ void dsn_trace(const struct dsn *dsn)
 	struct trace_event event = { .kind = delivered ? "delivered" : "queued",
 				     .id = dsn->id,
 				     .sender = "<>",
-				     .recipient = dsn->item->sender,
+				     .recipient = dsn_path(dsn),
 				     .message_id = dsn->item->entry.message_id,
 				     .reason = "delivery status notification" };
+	char ref[ACCOUNT_REF_SIZE];
 
 	if (!dsn->submit->body || dsn->keep)
 		return;
+	if (dsn->followed.len) {
+		account_ref_format(&dsn->person.account, ref);
+		event.mailbox_ref = ref;
+	}
 	if (dsn->to_sender)
 		trace_event(dsn->outbound->node->trace, &event);
 	event.id = dsn->postmaster_id;
 	event.recipient = MAIL_SITE_POSTMASTER;
+	event.mailbox_ref = NULL;
 	if (dsn->to_postmaster)
 		trace_event(dsn->outbound->node->trace, &event);
 }
@@ -491,46 +512,57 @@ static void dsn_address(struct dsn *dsn)
 	dsn_read(dsn);
 }
 
-/* Whether the address has gone to another person while the message was queued. */
-static bool sender_is_heir(const struct dsn *dsn)
+static void person_search(struct keel_worker_job *job)
 {
-	const struct used_name *mark = &dsn->used.mark;
-	size_t n;
-	const struct mail_target *targets = mail_targets_get(&dsn->targets, &n);
+	struct dsn *dsn = KEEL_CONTAINER_OF(job, struct dsn, job);
+	const int ret = dsn_person_find(&dsn->person);
 
-	if (used_name_time(mark) <= (uint64_t)dsn->item->message.date)
-		return false;
-	for (size_t i = 0; i < n; i++)
-		if (!memcmp(&targets[i].account, &mark->owner, sizeof(mark->owner)))
-			return false;
-	return true;
+	if (ret)
+		dsn->sender.call.error = ret;
 }
 
-static void mark_found(struct mail_call *call)
+static void person_searched(struct keel_worker_job *job)
 {
-	struct dsn *dsn = KEEL_CONTAINER_OF(call, struct dsn, used.call);
+	struct dsn *dsn = KEEL_CONTAINER_OF(job, struct dsn, job);
 
-	dsn->sender.call.error = call->error;
-	if (sender_is_heir(dsn)) {
+	if (dsn->person.result == DSN_PERSON_GONE)
 		dsn->sender.n = 0;
-		dsn->sender.local = true;
-	}
-	dsn_address(dsn);
+	if (dsn->person.result != DSN_PERSON_FOUND)
+		dsn_address(dsn);
+	else if (envelope_address_quote(&dsn->followed, dsn->person.account.address, true))
+		dsn->done(dsn->submit, -ENOMEM);
+	else
+		dsn_prepare(dsn, dsn->submit, dsn->done);
 }
 
 static void sender_resolved(struct mail_call *call)
 {
 	struct dsn *dsn = KEEL_CONTAINER_OF(call, struct dsn, sender.call);
+	struct outbound *outbound = dsn->outbound;
+	const bool may_have_moved = dsn->sender.local || dsn->item->entry.account_ref || dsn->keep;
+	int ret = outbound->halted ? -ECANCELED : 0;
 
-	dsn->used.call = (struct mail_call){ .box = call->box, .done = mark_found };
-	if (call->error || !dsn->sender.n)
+	if (call->error || dsn->followed.len || !may_have_moved) {
 		dsn_address(dsn);
-	else if (used_name_find(dsn->outbound->node->mail, dsn->sender.address, &dsn->used) != MAIL_PENDING)
-		mark_found(&dsn->used.call);
+		return;
+	}
+	if (!ret && !outbound->finders)
+		ret = keel_worker_pool_new_named("queue-dsn", FINDER_THREADS, &outbound->finders);
+	if (ret) {
+		dsn->done(dsn->submit, ret);
+		return;
+	}
+	dsn->person = (struct dsn_person){
+		.mail = outbound->node->mail, .item = dsn->item, .is_for_alias = dsn->keep, .resolved = &dsn->sender
+	};
+	dsn->job = (struct keel_worker_job){ .run = person_search, .done = person_searched, .back = outbound->box };
+	keel_worker_submit(outbound->finders, KEEL_WORKER_QUICK, &dsn->job);
 }
 
 static int sender_parse(struct dsn *dsn, const char *path, const char *at)
 {
+	keel_buffer_clear(&dsn->address);
+	free(keel_take(dsn->local_part));
 	if (envelope_address_unquote(&dsn->address, path))
 		return -ENOMEM;
 	dsn->local_part = strndup((const char *)dsn->address.data, dsn->address.len - strlen(at) - 1);
@@ -539,7 +571,7 @@ static int sender_parse(struct dsn *dsn, const char *path, const char *at)
 
 void dsn_prepare(struct dsn *dsn, struct mail_submit *submit, void (*done)(struct mail_submit *submit, int error))
 {
-	const char *path = dsn->keep ? dsn->item->entry.alias : dsn->item->sender, *at = strrchr(path, '@');
+	const char *path = dsn_path(dsn), *at = strrchr(path, '@');
 
 	dsn->submit = submit;
 	dsn->done = done;

@@ -11,6 +11,9 @@
 #include "porcupined/envelope/envelope.h"
 #include "porcupined/link/task.h"
 #include "porcupined/mail/cluster_clock.h"
+#include "porcupined/mail/person.h"
+#include "porcupined/mail/used_name.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/node/confined_task.h"
 #include "porcupined/queue/dispatch.h"
 #include "tools/lib/keel/cleanup.h"
@@ -68,10 +71,58 @@ static int job_perform(struct running_job *running)
 	return ret;
 }
 
+/* Returns 1, 0 or -errno. */
+static int recipient_leads_to(const struct job *job, const char *address, const struct store_account *account)
+{
+	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
+	KEEL_AUTO_FREE char *local_part =
+		strndup(job->recipient, (size_t)(strrchr(job->recipient, '@') - job->recipient));
+	struct mail_resolve resolve = { .local_part = local_part, .targets = &targets };
+	const struct mail_target *rows;
+	size_t n;
+
+	if (!local_part)
+		return -ENOMEM;
+	snprintf(resolve.address, sizeof(resolve.address), "%s", address);
+	if (mail_resolve(job->node->mail, &resolve) != MAIL_DONE)
+		return resolve.call.error == -E2BIG ? 0 : resolve.call.error;
+	rows = mail_targets_get(&targets, &n);
+	for (size_t i = 0; i < n; i++)
+		if (!memcmp(&rows[i].account, &account->id, sizeof(account->id)))
+			return 1;
+	return 0;
+}
+
+/* Held mail was accepted for a person, whose address may have changed hands since. *account must outlive the job. */
+static int recipient_follow(struct job *job, struct store_account *account)
+{
+	struct mail *mail = job->node->mail;
+	char address[ADDRESS_MAX];
+	struct used_name mark;
+	int ret;
+
+	if (!job->entry.recipient_ref || !strchr(job->recipient, '@') || address_parse(job->recipient, false, address))
+		return 0;
+	ret = person_find(mail, job->entry.recipient_ref, account);
+	if (ret == -ENOENT) {
+		/* Without a mark, the address has never been a person's: it is an alias for a function. */
+		ret = used_name_read(mail, address, &mark);
+		job->is_refused = !ret && used_name_time(&mark);
+		return job->is_refused ? -ENOENT : ret;
+	}
+	if (ret || !strcmp(address, account->address))
+		return ret;
+	ret = recipient_leads_to(job, address, account);
+	if (!ret)
+		job->recipient = account->address;
+	return ret < 0 ? ret : 0;
+}
+
 static void job_work(struct keel_worker_job *work)
 {
 	struct running_job *running = KEEL_CONTAINER_OF(work, struct running_job, work);
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer sender = { 0 }, recipient = { 0 };
+	struct store_account account;
 
 	running->error = -ENOMEM;
 	if (envelope_address_unquote(&sender, running->item->sender) ||
@@ -80,7 +131,9 @@ static void job_work(struct keel_worker_job *work)
 	running->job.sender = (const char *)sender.data;
 	running->job.recipient = (const char *)recipient.data;
 	running->job.now = (uint64_t)time(NULL);
-	running->error = job_perform(running);
+	running->error = recipient_follow(&running->job, &account);
+	if (!running->error)
+		running->error = job_perform(running);
 }
 
 static void job_settle(struct outbound *o, struct item *item, const struct job *job, int error)

@@ -242,6 +242,7 @@ void outbound_halt(struct outbound *o)
 	signing_free(&o->signing);
 	keel_worker_pool_free(&o->workers);
 	keel_worker_pool_free(&o->askers);
+	keel_worker_pool_free(&o->finders);
 	/* Calls that have ended release their readers while the store is still open. */
 	keel_post_box_run(o->box);
 	queues_stop(o);

@@ -191,7 +191,9 @@ static void log_outcome(const struct outbound *o, const struct item *item, const
 					   .mailbox = item->entry.alias ? item->recipient : NULL,
 					   .message_id = item->entry.message_id,
 					   .reason = reason,
-					   .account = item->entry.account });
+					   .account = item->entry.account,
+					   .account_ref = item->entry.account_ref,
+					   .mailbox_ref = item->entry.alias_ref });
 }
 
 /* Tells the list of problems how the site's mail fares. */

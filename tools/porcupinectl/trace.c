@@ -9,7 +9,7 @@ static void field_show(const char *key, const char *value, FILE *out)
 {
 	const char *quote = strchr(value, ' ') ? "\"" : "";
 
-	if (*value)
+	if (key && *value)
 		fprintf(out, " %s=%s%s%s", key, quote, value, quote);
 }
 

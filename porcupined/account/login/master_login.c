@@ -38,11 +38,14 @@ static void master_login_refuse(struct login *l, const char *why)
 }
 
 /* Never rate-limited: this is the audit record. */
-static void master_login_record(const struct login *l)
+static void master_login_record(const struct login *l, const struct store_account *account)
 {
 	const struct login_client *c = l->client;
 	const char *client = *c->origin.text ? c->origin.text : "local";
+	char master_ref[ACCOUNT_REF_SIZE], ref[ACCOUNT_REF_SIZE];
 
+	account_ref_format(&l->account, master_ref);
+	account_ref_format(account, ref);
 	keel_count(&node_metric.master_logins);
 	/* With a second factor, the master user needs the list of the programs that have its password. */
 	if (login_uses_own_password(l))
@@ -53,7 +56,9 @@ static void master_login_record(const struct login *l)
 								 .protocol = c->kind->name,
 								 .client = client,
 								 .mailbox = l->identity,
-								 .account = l->user });
+								 .account = l->user,
+								 .account_ref = master_ref,
+								 .mailbox_ref = ref });
 }
 
 static int account_enter(struct login *l, const struct store_account *account)
@@ -62,7 +67,7 @@ static int account_enter(struct login *l, const struct store_account *account)
 
 	if (ret)
 		return ret;
-	master_login_record(l);
+	master_login_record(l, account);
 	l->is_master = true;
 	l->account = *account;
 	memcpy(l->user, l->identity, sizeof(l->user));

@@ -265,7 +265,7 @@ static void change_finish(struct sync *sync, const struct plan_change *change)
 	if (suspends)
 		ret = queue_account_suspend(sync->admin, change->address, &entries, &cause);
 	else if (change_resumes(change))
-		ret = queue_account_resume(sync->admin, change->address, &entries, &(size_t){ 0 }, &cause);
+		ret = queue_account_resume(sync->admin, change->address, &entries, &cause);
 	if (ret)
 		keel_buffer_printf(&cause,
 				   "; the account has changed, but not all its queued mail: run porcupinectl user %s",

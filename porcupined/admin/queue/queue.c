@@ -13,8 +13,8 @@
 #define HEADER_MOST (64u << 10)     /* octets that are shown */
 
 /* Sets *out, to NULL if the entry has gone or is damaged. Returns 0, or the error of an unknown outcome. */
-static int show_entry(const struct admin *admin, const struct queue_entries *e, size_t index,
-		      const struct admin_attempt *row, json_t **out)
+static int show_entry(const struct admin *admin, struct queue_entries *e, size_t index, const struct admin_attempt *row,
+		      json_t **out)
 {
 	static const char *const jobs[] = {
 		[QUEUE_JOB_ROUTE] = "local", [QUEUE_JOB_ONCE] = "reply", [QUEUE_JOB_LIST] = "list"
@@ -40,7 +40,8 @@ static int show_entry(const struct admin *admin, const struct queue_entries *e, 
 	if (text)
 		queue_entry_split(text, &fields);
 	if (entry && fields.account)
-		json_object_set_new(entry, "account", json_string(fields.account));
+		json_object_set_new(entry, "account",
+				    json_string(queue_owners_address(&e->owners, admin->mail, &fields)));
 	if (entry && m->flags & (QUEUE_SUSPENDED | QUEUE_HELD_ALSO))
 		json_object_set_new(entry, "suspended", json_true());
 	if (entry && job && job < sizeof(jobs) / sizeof(*jobs))
@@ -94,7 +95,7 @@ static void entries_sort(struct queue_entries *e, struct position after)
 }
 
 /* Appends as many entries as fit an answer, and sets *n to the number that it has passed. */
-static int page_fill(const struct admin *admin, const struct queue_entries *e, size_t limit, json_t *list, size_t *n)
+static int page_fill(const struct admin *admin, struct queue_entries *e, size_t limit, json_t *list, size_t *n)
 {
 	KEEL_AUTO_FREE struct admin_attempt *rows = NULL;
 	const size_t wanted = e->n < limit ? e->n : limit;
@@ -136,6 +137,8 @@ ADMIN_RUN(admin_queue_list)
 	entries_sort(&e, (struct position){ (uint64_t)date, (uint64_t)number });
 	if (after)
 		ret = queue_entries_filter(admin, &s, &e, 0, limit + 1);
+	if (after && !ret)
+		ret = e.owners.error;
 	list = json_array();
 	if (!ret)
 		ret = page_fill(admin, &e, limit, list, &n);

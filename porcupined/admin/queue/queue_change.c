@@ -13,7 +13,6 @@
 #include "porcupined/admin/queue/queue_select.h"
 #include "porcupined/mail/queue/queue.h"
 #include "tools/lib/keel/cleanup.h"
-#include "tools/lib/keel/log.h"
 
 #define ACCOUNT_HOLDS (QUEUE_SUSPENDED | QUEUE_HELD_ALSO) /* either is set after a suspension or a theft */
 #define ALL_HOLDS (QUEUE_HELD | ACCOUNT_HOLDS)
@@ -119,15 +118,6 @@ static void claims_explain(const struct admin *admin, const struct queue_entries
 			     n));
 }
 
-void queue_spared_explain(size_t spared, json_t *result)
-{
-	if (spared)
-		admin_warn(result,
-			   "entries left unchanged: %zu; they have a former address of the account, which may have had "
-			   "another owner since: list the account's queue, and name that address to change them",
-			   spared);
-}
-
 /* ret is the result of the commands. */
 static int change_finish(const struct admin *admin, const struct queue_entries *entries, int ret,
 			 struct keel_buffer *error)
@@ -142,10 +132,10 @@ static int change_finish(const struct admin *admin, const struct queue_entries *
 
 /* ---- accounts ---- */
 
-static int account_find(const struct admin *admin, const char *address, bool spares_given_up,
-			struct queue_entries *entries, struct keel_buffer *error)
+static int account_find(const struct admin *admin, const char *address, struct queue_entries *entries,
+			struct keel_buffer *error)
 {
-	struct queue_selection selection = { .spares_given_up = spares_given_up };
+	struct queue_selection selection = { .entry = 0 };
 
 	snprintf(selection.account, sizeof(selection.account), "%s", address);
 	return queue_entries_find(admin, &selection, entries, error);
@@ -154,7 +144,7 @@ static int account_find(const struct admin *admin, const char *address, bool spa
 int queue_account_suspend(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(queue_entries_free) struct queue_entries entries = { .n = 0 };
-	const int ret = account_find(admin, address, false, &entries, error);
+	const int ret = account_find(admin, address, &entries, error);
 
 	if (ret)
 		return ret;
@@ -166,7 +156,7 @@ int queue_account_suspend(const struct admin *admin, const char *address, size_t
 int queue_account_hold(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(queue_entries_free) struct queue_entries entries = { .n = 0 };
-	const int ret = account_find(admin, address, false, &entries, error);
+	const int ret = account_find(admin, address, &entries, error);
 
 	if (ret)
 		return ret;
@@ -174,18 +164,13 @@ int queue_account_hold(const struct admin *admin, const char *address, size_t *n
 	return change_finish(admin, &entries, steps_run(admin, &entries, theft_steps, KEEL_COUNT(theft_steps)), error);
 }
 
-int queue_account_resume(const struct admin *admin, const char *address, size_t *n, size_t *spared,
-			 struct keel_buffer *error)
+int queue_account_resume(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error)
 {
 	KEEL_CLEANUP(queue_entries_free) struct queue_entries entries = { .n = 0 };
-	const int ret = account_find(admin, address, true, &entries, error);
+	const int ret = account_find(admin, address, &entries, error);
 
 	if (ret)
 		return ret;
-	*spared = entries.spared;
-	if (entries.spared)
-		keel_log(KEEL_LOG_WARNING, "queue entries of a former address are left unchanged", "account", address,
-			 NULL);
 	entries_keep(&entries, QUEUE_SUSPENDED, QUEUE_SUSPENDED);
 	*n = entries.n;
 	return change_finish(admin, &entries, steps_run(admin, &entries, resume_steps, KEEL_COUNT(resume_steps)),
@@ -212,14 +197,12 @@ static int request_run(const struct admin *admin, json_t *request, const struct 
 	struct queue_selection selection;
 	int ret = queue_selection_parse(request, false, &selection, error);
 
-	selection.spares_given_up = steps != hold_steps;
 	if (!ret)
 		ret = queue_entries_find(admin, &selection, &entries, error);
 	if (ret)
 		return ret;
 	ret = steps_run(admin, &entries, steps, n);
 	*result = json_pack("{s:I}", "entries", (json_int_t)entries.n);
-	queue_spared_explain(entries.spared, *result);
 	if (!ret)
 		verb_result_set_changed(*result, steps == hold_steps ? !entries_are_held(&entries) : entries.n > 0);
 	return change_finish(admin, &entries, ret, error);
@@ -286,7 +269,6 @@ ADMIN_RUN(admin_queue_retry)
 		released = admin->queue_domain_hold(admin, *selection.domain ? selection.domain : NULL, false, error);
 	if (released < 0)
 		return released;
-	selection.spares_given_up = true;
 	if (!ret)
 		ret = queue_entries_find(admin, &selection, &entries, error);
 	if (ret)
@@ -305,7 +287,6 @@ ADMIN_RUN(admin_queue_retry)
 	if (ret)
 		return ret;
 	claims_explain(admin, &entries, *result);
-	queue_spared_explain(entries.spared, *result);
 	if (found > entries.n)
 		json_object_set_new(*result, "suspended", json_integer((json_int_t)(found - entries.n)));
 	return 0;

@@ -7,11 +7,7 @@
 
 /* Both return 0, or -errno with error. *n is the number of entries that the suspension now holds, or no longer holds. */
 int queue_account_suspend(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error);
-/* *spared is the number of entries that it leaves, because they may be another account's. */
-int queue_account_resume(const struct admin *admin, const char *address, size_t *n, size_t *spared,
-			 struct keel_buffer *error);
-/* Adds a warning about such entries to the result, if there are any. */
-void queue_spared_explain(size_t spared, json_t *result);
+int queue_account_resume(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error);
 /* As queue_account_suspend(), but queue_account_resume() does not end this hold. */
 int queue_account_hold(const struct admin *admin, const char *address, size_t *n, struct keel_buffer *error);
 

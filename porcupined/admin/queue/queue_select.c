@@ -6,9 +6,6 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "porcupined/admin/rename/rename.h"
-#include "porcupined/admin/undelete/undelete.h"
-#include "porcupined/mail/alias.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
@@ -141,106 +138,14 @@ static bool envelope_matches(const struct queue_selection *selection, const char
 	return pattern_matches(selection->address, sender) || pattern_matches(selection->address, recipient);
 }
 
-static int former_collect(const struct store_property *property, void *addresses)
-{
-	const char *address = property->key + strlen(RENAME_FORMER_KEY);
-
-	return keel_buffer_append(addresses, address, strlen(address) + 1);
-}
-
-/* Without that alias, the address may have had another owner since. Returns 1, 0 or -errno. */
-static int former_is_alias(struct mail *mail, const char *former, const char *address)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer stored = { 0 };
-	char target[2 * STORE_ADDRESS_MAX], named[STORE_ADDRESS_MAX];
-	const int ret = alias_read(mail, former, &stored);
-	const char *targets;
-
-	if (ret)
-		return ret == -ENOENT ? 0 : ret;
-	targets = keel_buffer_text(&stored);
-	if (!targets)
-		return -ENOMEM;
-	while (alias_target_next(&targets, target))
-		if (alias_target_address(target, named) && !strcmp(named, address))
-			return 1;
-	return 0;
-}
-
-/* An alias that was added again proves nothing if a removed account has had the address. Returns 1, 0 or -errno. */
-static int former_is_retained(struct mail *mail, const char *former, const char *address)
-{
-	struct store_account removed;
-	struct kept_term term;
-	int ret = former_is_alias(mail, former, address);
-
-	if (ret <= 0)
-		return ret;
-	ret = undelete_account_find(mail, former, &removed, &term);
-	return ret == -ENOENT ? 1 : ret;
-}
-
-static int former_add(struct mail *mail, const struct queue_selection *selection, const char *former,
-		      struct queue_entries *out)
-{
-	const int counts = selection->spares_given_up ? former_is_retained(mail, former, selection->account) : 1;
-
-	if (counts < 0)
-		return counts;
-	return keel_buffer_append(counts ? &out->former : &out->given_up, former, strlen(former) + 1);
-}
-
-/* Entries keep the address that their account had. One that another account has since then stands for that account. */
-static int former_find(const struct admin *admin, const struct queue_selection *selection, struct queue_entries *out)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer all = { 0 };
-	struct store_account account;
-	struct mail_list list = { .kind = MAIL_LIST_KEYS,
-				  .account = &account,
-				  .key = RENAME_FORMER_KEY,
-				  .each_property = former_collect,
-				  .arg = &all };
-	int ret = admin_account_find(admin->mail, selection->account, &account);
-
-	if (!ret)
-		ret = admin_list(admin->mail, &list);
-	for (size_t at = 0; !ret && at < all.len; at += strlen((const char *)all.data + at) + 1) {
-		const char *former = (const char *)all.data + at;
-
-		ret = admin_account_find(admin->mail, former, &account);
-		if (ret == -ENOENT)
-			ret = former_add(admin->mail, selection, former, out);
-	}
-	return ret == -ENOENT ? 0 : ret;
-}
-
-static bool account_matches(const char *address, const struct keel_buffer *former, const char *given)
-{
-	if (!given)
-		return false;
-	for (size_t at = 0; at < former->len; at += strlen((const char *)former->data + at) + 1)
-		if (!strcmp(given, (const char *)former->data + at))
-			return true;
-	return !strcmp(given, address);
-}
-
-/* A forwarded copy of a colleague's message has the colleague's name, and belongs to both accounts. */
-static bool entry_belongs(const struct queue_entry *entry, const char *address, const struct keel_buffer *former)
-{
-	if (!entry->account || !*entry->account)
-		return false;
-	return account_matches(address, former, entry->account) || account_matches(address, former, entry->alias);
-}
-
 enum match {
 	MATCH_NO,
-	MATCH_SPARED,
 	MATCH_YES,
 	MATCH_SUBMISSION, /* a match that is not forwarded, so all entries of its message have the same account */
 };
 
 static int entry_match(const struct admin *admin, const struct queue_selection *selection,
-		       const struct queue_entries *entries, size_t index, enum match *match)
+		       struct queue_entries *entries, size_t index, enum match *match)
 {
 	KEEL_CLEANUP(mail_read_close) struct mail_read read = { 0 };
 	KEEL_AUTO_FREE char *recipient = NULL;
@@ -258,11 +163,9 @@ static int entry_match(const struct admin *admin, const struct queue_selection *
 	queue_entry_split(recipient, &entry);
 	if (!envelope_matches(selection, read.return_path, recipient))
 		return 0;
-	if (*selection->account && !entry_belongs(&entry, selection->account, &entries->former)) {
-		if (entry_belongs(&entry, selection->account, &entries->given_up))
-			*match = MATCH_SPARED;
+	if (*selection->account && !queue_owners_match(&entries->owners, admin->mail, selection->account, &entry,
+						       entries->messages[index].date))
 		return 0;
-	}
 	*match = entry.alias && *entry.alias ? MATCH_YES : MATCH_SUBMISSION;
 	return 0;
 }
@@ -292,9 +195,7 @@ int queue_entries_filter(const struct admin *admin, const struct queue_selection
 				return ret;
 		}
 		body = message.body;
-		if (match == MATCH_SPARED)
-			entries->spared++;
-		else if (match != MATCH_NO)
+		if (match != MATCH_NO)
 			entries->messages[kept++] = message;
 	}
 	entries->n = kept;
@@ -347,7 +248,6 @@ int queue_entries_find(const struct admin *admin, const struct queue_selection *
 		       struct keel_buffer *error)
 {
 	const uint64_t queue = selection->entry >> MAIL_QUEUE_SHIFT;
-	const int former_error = *selection->account ? former_find(admin, selection, out) : 0;
 	int ret;
 
 	if (queue)
@@ -361,12 +261,12 @@ int queue_entries_find(const struct admin *admin, const struct queue_selection *
 		     first = mail_shard_last(admin->mail, (uint16_t)first) + 1u)
 			out->unreadable += entries_add_shard(admin, selection, first, out) != 0;
 		/* The answer may lack entries, and must show that. */
-		if (former_error && !out->unreadable)
+		if (out->owners.error && !out->unreadable)
 			out->unreadable = 1;
 		return 0;
 	}
 	if (!ret)
-		ret = former_error;
+		ret = out->owners.error;
 	if (ret)
 		return admin_say(error, ret, "cannot read the queue: %s", strerror(-ret));
 	return selection->entry && !out->n ? admin_say(error, -ENOENT, "no such entry") : 0;
@@ -374,8 +274,7 @@ int queue_entries_find(const struct admin *admin, const struct queue_selection *
 
 void queue_entries_free(struct queue_entries *entries)
 {
-	keel_buffer_free(&entries->former);
-	keel_buffer_free(&entries->given_up);
+	queue_owners_exit(&entries->owners);
 	free(entries->messages);
 	*entries = (struct queue_entries){ .n = 0 };
 }

@@ -3,6 +3,7 @@
 #ifndef PORCUPINED_ADMIN_QUEUE_QUEUE_SELECT_H
 #define PORCUPINED_ADMIN_QUEUE_QUEUE_SELECT_H
 
+#include "porcupined/admin/queue/queue_owner.h"
 #include "porcupined/admin/verb.h"
 
 /* An entry must match each member that is not 0 or empty. */
@@ -12,8 +13,6 @@ struct queue_selection {
 	char account[STORE_ADDRESS_MAX]; /* canonical; it need not exist */
 	const char *sender;              /* "ADDRESS", "<ADDRESS>", "@DOMAIN" or "<>"; borrowed, or NULL */
 	const char *address;             /* the same, of the sender or the recipient */
-	/* For a release or a removal: leaves out a former address that the account has given up to others. */
-	bool spares_given_up;
 };
 
 /* A zeroed one is empty. */
@@ -21,10 +20,8 @@ struct queue_entries {
 	struct store_account account;   /* QUEUE_ADDRESS */
 	struct store_message *messages; /* those of one queue are adjacent */
 	size_t n;
-	struct keel_buffer former;   /* the selected account's earlier addresses, each with a NUL */
-	struct keel_buffer given_up; /* with spares_given_up: the same for those that it has given up */
-	size_t spared;               /* entries that are left out for that reason */
-	size_t unreadable;           /* queues of a cluster, which are left out */
+	struct queue_owners owners;
+	size_t unreadable; /* queues of a cluster, which are left out */
 };
 
 /* Unless the verb is harmless, a request that selects everything must have "all". Returns 0, or -EINVAL with error. */

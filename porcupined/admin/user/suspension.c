@@ -162,7 +162,7 @@ ADMIN_RUN(admin_user_resume)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
 	char address[STORE_ADDRESS_MAX];
-	size_t entries = 0, spared = 0;
+	size_t entries = 0;
 	bool changed = false;
 	int ret = admin_address(request, address, error);
 
@@ -170,8 +170,6 @@ ADMIN_RUN(admin_user_resume)
 		ret = suspension_set(admin, address, false, &changed, error);
 	if (ret)
 		return ret;
-	ret = queue_account_resume(admin, address, &entries, &spared, &cause);
-	ret = suspension_finish(address, "active", changed || entries, entries, ret, &cause, result, error);
-	queue_spared_explain(spared, *result);
-	return ret;
+	ret = queue_account_resume(admin, address, &entries, &cause);
+	return suspension_finish(address, "active", changed || entries, entries, ret, &cause, result, error);
 }

@@ -19,4 +19,7 @@ void cluster_options_free(struct node *node);
 /* The answer to cluster.status, or NULL if the node is stopping. May wait for another node. */
 json_t *cluster_status_json(struct node *node);
 
+/* As the verb "trace", but the events keep their references to accounts. */
+int trace_events_find(const struct admin *admin, json_t *request, json_t **result, struct keel_buffer *error);
+
 #endif

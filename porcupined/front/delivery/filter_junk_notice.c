@@ -54,6 +54,7 @@ int owner_limit_notify(struct owner *owner, const char *recipient)
 		return ret;
 	/* A suspension holds the entries of this account. */
 	notice.queued.entry.account = owner->account.address;
+	notice.queued.entry.account_ref = envelope_keep_ref(owner->filter->envelope, owner->target);
 	envelope_queue(owner->filter->envelope, owner->filter->message, &notice.queued);
 	return 0;
 }

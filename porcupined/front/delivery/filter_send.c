@@ -96,8 +96,10 @@ int owner_entry_add(struct owner *owner, struct envelope_queued queued, const ch
 	if (local && !queue_flags_job(queued.flags))
 		queued.flags |= QUEUE_JOB_ROUTE << QUEUE_JOB_SHIFT;
 	/* A suspension holds the entries of this account. A thief's own submission stays under the thief's name. */
-	if (!queued.entry.account)
+	if (!queued.entry.account) {
 		queued.entry.account = owner->account.address;
+		queued.entry.account_ref = envelope_keep_ref(owner->filter->envelope, owner->target);
+	}
 	envelope_queue(owner->filter->envelope, owner->filter->message, &queued);
 	owner->generated++;
 	return 0;
@@ -177,6 +179,7 @@ int owner_redirect(struct owner *owner, const struct sieve_action *action)
 		return ret;
 	queued = envelope_forward_init(envelope, filter->message, owner->target,
 				       envelope_text(envelope, owner->target->address), (const char *)sender.data);
+	queued.entry.alias_ref = envelope_keep_ref(filter->envelope, owner->target);
 	/* This node reports success. A bounce of spam would go to a forged sender. */
 	if (filter->message->spam || (owner->target->notify && !notify))
 		notify = SMTP_NOTIFY_NEVER;

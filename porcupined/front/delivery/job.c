@@ -113,6 +113,7 @@ static int job_post(struct job *job, struct mail_submit *update)
 					   .message_id = entry->message_id,
 					   .signer = entry->signer,
 					   .account = entry->account,
+					   .account_ref = entry->account_ref,
 					   .queue_flags = flags & INHERITED_FLAGS };
 	int ret = posting_new(job->node, job->rules, &posting);
 

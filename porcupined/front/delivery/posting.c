@@ -249,6 +249,7 @@ static int posting_seal(struct posting *posting, const struct posting_message *m
 	sealed->entry.message_id = message->message_id;
 	sealed->entry.signer = message->signer;
 	sealed->entry.account = message->account;
+	sealed->entry.account_ref = message->account_ref;
 	sealed->spam = message->queue_flags & QUEUE_SPAM;
 	/* An entry does not record whether a milter has marked it too, so it is assumed. */
 	sealed->is_forged = sealed->is_marked = sealed->spam && message->queue_flags & QUEUE_FOREIGN_AUTHOR;
@@ -320,6 +321,7 @@ int posting_commit(struct posting *posting, const struct posting_message *messag
 		       (struct trace_event){ .id = message->id,
 					     .message_id = message->message_id,
 					     .account = message->account,
+					     .account_ref = message->account_ref,
 					     .header_from = header_from_read(message->text, message->len, from) });
 	if (envelope_holds_spam(&posting->envelope))
 		core_hold_notice_start("", NULL, false);

@@ -62,8 +62,10 @@ struct incoming *incoming_new(struct connection *c, struct smtp_session *session
 	*in = (struct incoming){ .c = c, .session = session, .submission = submission, .user = user };
 	if (rate_applies(c))
 		in->rate = rate_reserve(c->key);
-	if (smtp_session_logged_in(session))
+	if (smtp_session_logged_in(session)) {
 		in->account = submission->login.account.address;
+		account_ref_format(&submission->login.account, in->account_ref);
+	}
 	if (*from->local && !*from->domain && in->account) {
 		keel_buffer_puts(&in->sender, in->account);
 	} else if (*from->local || *from->domain) {
@@ -293,7 +295,8 @@ static bool stage_seal(struct incoming *in)
 			   .message_id = in->message_id,
 			   .envid = in->envid,
 			   .signer = in->signer,
-			   .account = in->account },
+			   .account = in->account,
+			   .account_ref = in->account_ref },
 		.spam = in->spam,
 		.is_marked = in->is_marked,
 		.is_forged = in->is_forged,

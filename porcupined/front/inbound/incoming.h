@@ -15,10 +15,11 @@ struct incoming {
 	struct mail_submit submit;
 	struct connection *c;
 	struct smtp_session *session;
-	struct submission *submission; /* adds missing fields; may be NULL */
-	const char *user;              /* of a local socket; may be NULL */
-	const char *account;           /* that has logged in; may be NULL */
-	struct keel_buffer sender;     /* qualified, not quoted */
+	struct submission *submission;      /* adds missing fields; may be NULL */
+	const char *user;                   /* of a local socket; may be NULL */
+	const char *account;                /* that has logged in; may be NULL */
+	char account_ref[ACCOUNT_REF_SIZE]; /* or "" */
+	struct keel_buffer sender;          /* qualified, not quoted */
 	struct rate_reservation *rate;
 	struct envelope envelope;
 	struct mail_body body;

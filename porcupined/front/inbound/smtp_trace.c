@@ -23,7 +23,8 @@ static struct trace_event event_init(const char *kind, const struct connection *
 				     .sender = sender && !*sender ? "<>" : sender,
 				     .id = in ? in->id : NULL,
 				     .message_id = in ? in->message_id : NULL,
-				     .account = in ? in->account : NULL };
+				     .account = in ? in->account : NULL,
+				     .account_ref = in ? in->account_ref : NULL };
 }
 
 static const char *path_show(const struct smtp_path *path, char out[SHOWN_MAX])

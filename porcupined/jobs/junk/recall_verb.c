@@ -8,6 +8,8 @@
 #include "porcupined/admin/verb.h"
 #include "porcupined/cluster/admin/cluster.h"
 #include "porcupined/jobs/junk/recall.h"
+#include "porcupined/mail/person.h"
+#include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/command/pasted.h"
 #include "tools/lib/keel/cleanup.h"
@@ -20,7 +22,8 @@
 struct search {
 	const struct admin *admin;
 	struct recall recall;
-	json_t *addresses, *senders; /* objects, as sets */
+	json_t *recipients; /* by reference, or by address in events of 0.6.0: the address at the time */
+	json_t *senders;    /* an object, as a set */
 	json_t *result;
 	size_t page_rows;
 	char page_last[STORE_ADDRESS_MAX];
@@ -30,7 +33,7 @@ static void search_exit(struct search *search)
 {
 	json_decref(search->recall.ids);
 	json_decref(search->recall.rows);
-	json_decref(search->addresses);
+	json_decref(search->recipients);
 	json_decref(search->senders);
 	json_decref(search->result);
 }
@@ -55,6 +58,7 @@ static void event_take(struct search *search, const json_t *event, const char *k
 {
 	const uint64_t time = (uint64_t)json_number_value(json_object_get(event, "time"));
 	const char *id = member_text(event, "message_id"), *mailbox = member_text(event, "mailbox");
+	const char *ref = member_text(event, "mailbox_ref");
 	char address[ADDRESS_MAX];
 
 	if (!ids_are_equal(id, key))
@@ -67,18 +71,20 @@ static void event_take(struct search *search, const json_t *event, const char *k
 	search->recall.since = MIN(search->recall.since, time - SLACK_SECONDS);
 	search->recall.until = MAX(search->recall.until, time + SLACK_SECONDS);
 	if (!address_parse(*mailbox ? mailbox : member_text(event, "recipient"), false, address))
-		json_object_set_new(search->addresses, address, json_true());
+		json_object_set_new(search->recipients, *ref ? ref : address, json_string(address));
 }
 
 static int account_take(const struct store_account *account, const struct store_usage *usage, void *arg)
 {
 	struct search *search = arg;
+	char ref[ACCOUNT_REF_SIZE];
 
 	search->page_rows++;
 	memcpy(search->page_last, account->address, sizeof(search->page_last));
 	if (!usage->messages)
 		return 0;
-	return json_object_set_new(search->addresses, account->address, json_true()) ? -ENOMEM : 0;
+	account_ref_format(account, ref);
+	return json_object_set_new(search->recipients, ref, json_string(account->address)) ? -ENOMEM : 0;
 }
 
 static int all_accounts_take(struct search *search)
@@ -106,7 +112,7 @@ static int recipients_find(struct search *search, const char *key, struct keel_b
 {
 	json_auto_t *question = json_pack("{s:s, s:i}", "key", key, "limit", EVENTS_MAX);
 	json_auto_t *trace = NULL;
-	int ret = trace_verb_run(search->admin, question, &trace, error);
+	int ret = trace_events_find(search->admin, question, &trace, error);
 	const json_t *missing = json_object_get(trace, "missing");
 	json_t *row;
 	size_t i;
@@ -131,14 +137,32 @@ static int recipients_find(struct search *search, const char *key, struct keel_b
 	return ret ? admin_say(error, ret, "cannot list the accounts: %s", strerror(-ret)) : 0;
 }
 
-static int address_recall(struct search *search, const char *address)
+/* The address of an event without a reference may have had another owner then. */
+static int recipient_find(const struct search *search, const char *name, struct store_account *account)
+{
+	struct mail *mail = search->admin->mail;
+	uint64_t since;
+	int ret;
+
+	if (account_ref_is_valid(name))
+		return person_find(mail, name, account);
+	ret = admin_account_find(mail, name, account);
+	if (!ret)
+		ret = used_name_since(mail, account, &since);
+	if (!ret && since > search->recall.since + SLACK_SECONDS)
+		admin_warn(search->result, "%s has changed hands, and its former owner's copy was not searched", name);
+	return ret;
+}
+
+static int recipient_recall(struct search *search, const char *name, const char *address)
 {
 	struct store_account account;
-	const int ret = admin_account_find(search->admin->mail, address, &account);
+	const int ret = recipient_find(search, name, &account);
 
 	if (ret != -ENOENT)
 		return ret ?: recall_account(&search->recall, &account);
-	admin_warn(search->result, "%s has been removed or renamed, so its copy was not searched", address);
+	admin_warn(search->result, "%s has been removed%s, so its copy was not searched", address,
+		   account_ref_is_valid(name) ? "" : " or renamed");
 	return 0;
 }
 
@@ -146,27 +170,27 @@ static int address_recall(struct search *search, const char *address)
 static int recipients_recall(struct search *search, struct keel_buffer *error)
 {
 	const struct admin *admin = search->admin;
-	const char *address, *failed = NULL;
+	const char *name, *failed = NULL;
 	size_t done = 0, failures = 0;
 	int failure = 0;
 	json_t *value;
 
-	json_object_foreach(search->addresses, address, value) {
+	json_object_foreach(search->recipients, name, value) {
 		int ret;
 
-		if (admin->progress && admin->progress(done++, json_object_size(search->addresses), admin->arg))
+		if (admin->progress && admin->progress(done++, json_object_size(search->recipients), admin->arg))
 			return admin_say(error, -ECANCELED, "the recall was cancelled");
-		ret = address_recall(search, address);
+		ret = recipient_recall(search, name, json_string_value(value));
 		if (!ret)
 			continue;
 		failure = ret;
-		failed = address;
+		failed = json_string_value(value);
 		failures++;
 	}
 	if (!failures)
 		return 0;
 	return admin_say(error, failure, "cannot search %s: %s; accounts that failed: %zu of %zu; repeat the command",
-			 failed, strerror(-failure), failures, json_object_size(search->addresses));
+			 failed, strerror(-failure), failures, json_object_size(search->recipients));
 }
 
 ADMIN_RUN(junk_recall_run)
@@ -179,7 +203,7 @@ ADMIN_RUN(junk_recall_run)
 					     .since = UINT64_MAX,
 					     .is_dry_run = json_is_true(json_object_get(request, "dry_run")),
 					     .rows = json_array() },
-				 .addresses = json_object(),
+				 .recipients = json_object(),
 				 .senders = json_object(),
 				 .result = json_object() };
 	const char *key = copy ? pasted_trim(copy) : "", *sender;

@@ -102,6 +102,10 @@ struct queue_entry {
 	const char *argument;        /* of a job; else, with QUEUE_UNPROVEN, the sender once From is replaced */
 	const char *account;         /* whose login has submitted the message, or whose script sends it */
 	const char *due;             /* Unix time, in decimal, before which it is not sent */
+	/* References, since an address can pass to another person. Entries of releases up to 0.6.0 have none. */
+	const char *account_ref;
+	const char *alias_ref;     /* if the alias is an account's own address */
+	const char *recipient_ref; /* of a QUEUE_JOB_ROUTE, if its recipient stood for one account */
 };
 
 /* Appends the fields to the recipient in out. Other control characters become '?'. Returns 0 or -errno. */

@@ -18,10 +18,10 @@ static void event_log(const struct trace_event *event, enum trace_stream stream)
 	char text[32] = "mail ";
 	unsigned n = 0;
 
-#define X(member, key, compared)                                                                                       \
-	pairs[n][0] = key;                                                                                             \
-	pairs[n][1] = event->member;                                                                                   \
-	n += event->member && *event->member;
+#define X(member, key, compared) \
+	pairs[n][0] = key; \
+	pairs[n][1] = event->member; \
+	n += pairs[n][0] && event->member && *event->member;
 	TRACE_FIELDS(X)
 #undef X
 	strncat(text, event->kind, sizeof(text) - sizeof("mail "));

@@ -9,18 +9,20 @@
 
 struct trace;
 
-/* X(member and JSON key, log key, whether a query compares it), in the order of a record's columns. New ones go last. */
-#define TRACE_FIELDS(X)                                                                                                \
-	X(id, "id", true)                                                                                              \
-	X(protocol, "protocol", false)                                                                                 \
-	X(client, "client", true)                                                                                      \
-	X(sender, "from", true)                                                                                        \
-	X(recipient, "to", true)                                                                                       \
-	X(mailbox, "mailbox", true) /* the account, if it differs from the recipient */                                \
-	X(message_id, "message_id", true)                                                                              \
-	X(reason, "reason", false)                                                                                     \
-	X(account, "account", true) /* that has logged in */                                                           \
-	X(header_from, "header_from", true)
+/* X(member and JSON key, log key or NULL, whether a query compares it), in the order of a record's columns. New ones go last. */
+#define TRACE_FIELDS(X) \
+	X(id, "id", true) \
+	X(protocol, "protocol", false) \
+	X(client, "client", true) \
+	X(sender, "from", true) \
+	X(recipient, "to", true) \
+	X(mailbox, "mailbox", true) /* the account, if it differs from the recipient */ \
+	X(message_id, "message_id", true) \
+	X(reason, "reason", false) \
+	X(account, "account", true) /* that has logged in */ \
+	X(header_from, "header_from", true) \
+	X(account_ref, NULL, false) /* the references of the accounts, which outlast their addresses */ \
+	X(mailbox_ref, NULL, false) /* also if the account is the recipient */
 
 /* All members but 'kind' may be NULL or empty, and hold any bytes. The null sender is "<>". */
 struct trace_event {

@@ -90,6 +90,21 @@ bool trace_record_matches(const char *line, size_t len, const char *key)
 	return false;
 }
 
+static bool column_is_in(struct column column, const char *text)
+{
+	return column.len && memmem(text, strlen(text), column.text, column.len);
+}
+
+bool trace_record_has_ref(const char *line, size_t len, const char *refs)
+{
+	struct column columns[COLUMNS];
+
+	if (!*refs || !record_split(line, len, columns))
+		return false;
+	return column_is_in(columns[COLUMN_FIELDS + TRACE_FIELD_account_ref], refs) ||
+	       column_is_in(columns[COLUMN_FIELDS + TRACE_FIELD_mailbox_ref], refs);
+}
+
 static bool member_set(json_t *object, const char *name, struct column column)
 {
 	for (size_t i = 0; i < column.len; i++)

@@ -31,6 +31,8 @@ void trace_key_init(char key[TRACE_VALUE_SIZE], const char *text);
  * field. 'line' has no line feed, here and below.
  */
 bool trace_record_matches(const char *line, size_t len, const char *key);
+/* Whether the record has one of the references that occur in 'refs'. */
+bool trace_record_has_ref(const char *line, size_t len, const char *refs);
 /* A new object with "time" (Unix seconds), "event" and the fields that are not empty; NULL for a damaged record. */
 json_t *trace_record_json(const char *line, size_t len);
 

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "porcupined/node/trace/record.h"
 #include "porcupined/node/trace/trace.h"
@@ -10,6 +11,7 @@
 
 struct search {
 	char key[TRACE_VALUE_SIZE];
+	const char *refs;
 	struct keel_buffer found;
 	bool more;
 };
@@ -26,6 +28,11 @@ static void search_trim(struct search *search)
 	search->more = true;
 }
 
+static bool search_matches(const struct search *search, const char *line, size_t len)
+{
+	return trace_record_matches(line, len, search->key) || trace_record_has_ref(line, len, search->refs);
+}
+
 /* Takes over the descriptor. */
 static int search_file(struct search *search, int *fd)
 {
@@ -39,7 +46,7 @@ static int search_file(struct search *search, int *fd)
 		return -errno;
 	*fd = -1;
 	while ((len = getline(&line, &capacity, file)) > 0) {
-		if (line[len - 1] != '\n' || !trace_record_matches(line, (size_t)len - 1, search->key))
+		if (line[len - 1] != '\n' || !search_matches(search, line, (size_t)len - 1))
 			continue;
 		keel_buffer_append(&search->found, line, (size_t)len);
 		if (search->found.len > (size_t)2 * TRACE_FOUND_MAX)
@@ -53,7 +60,7 @@ static int search_file(struct search *search, int *fd)
 
 int trace_search(struct trace *trace, const char *text, struct keel_buffer *records, bool *more)
 {
-	struct search search = { .more = false };
+	struct search search = { .refs = strchrnul(text, '\t') };
 	int ret = 0;
 
 	trace_key_init(search.key, text);

@@ -24,7 +24,10 @@ void trace_close(struct trace **trace);
 void trace_append(struct trace *trace, enum trace_stream stream, const char *record, size_t len);
 /* Opens a stream's files with all events so far, the older first; -1 for a missing one. Returns 0 or -errno. */
 int trace_stream_open(struct trace *trace, enum trace_stream stream, int fds[2]);
-/* Appends the newest records that match 'text'; sets *more if older ones were left out. Blocks. Returns 0 or -errno. */
+/*
+ * Appends the newest records that match 'text', or that have a reference which follows it after a tab. Sets *more if older
+ * ones were left out. Blocks. Returns 0 or -errno.
+ */
 int trace_search(struct trace *trace, const char *text, struct keel_buffer *records, bool *more);
 
 #endif

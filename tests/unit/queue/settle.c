@@ -7,7 +7,7 @@
 
 #include "porcupined/keys/keyring.h"
 #include "porcupined/mail/queue/queue.h"
-#include "porcupined/mail/used_name.h"
+#include "porcupined/queue/dsn_person.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/recent_mail.h"
@@ -69,9 +69,20 @@ enum mail_outcome mail_resolve(struct mail *mail, struct mail_resolve *request)
 }
 
 /* No address has changed hands. */
-enum mail_outcome used_name_find(struct mail *mail, const char *name, struct used_name_request *request)
+int dsn_person_find(struct dsn_person *person)
 {
-	return MAIL_DONE;
+	return 0;
+}
+
+int keel_worker_pool_new_named(const char *name, size_t threads, struct keel_worker_pool **out)
+{
+	return 0;
+}
+
+void keel_worker_submit(struct keel_worker_pool *pool, enum keel_worker_kind kind, struct keel_worker_job *job)
+{
+	job->run(job);
+	job->done(job);
 }
 
 enum mail_outcome mail_read_open(struct mail *mail, struct mail_read *request)

@@ -163,7 +163,12 @@ static void removal_trace(const struct removal *removal, const struct connection
 				     .protocol = c->kind->name,
 				     .client = *c->peer ? c->peer : "local",
 				     .account = user->address };
+	char user_ref[ACCOUNT_REF_SIZE], owner_ref[ACCOUNT_REF_SIZE];
 
+	account_ref_format(user, user_ref);
+	account_ref_format(removal->request->account, owner_ref);
+	event.account_ref = user_ref;
+	event.mailbox_ref = owner_ref;
 	if (!account_is_same(user, removal->request->account))
 		event.mailbox = removal->request->account->address;
 	if (removal->unnamed) {
