@@ -19,7 +19,6 @@ static const struct {
 	{ .kind = "senders", .command = "user senders list ", .takes_address = true },
 	{ .kind = "role", .command = "history" },
 	{ .kind = "site-scripts", .command = "sieve list ", .takes_address = true },
-	{ .kind = "api-tokens", .command = "api-token list" },
 	{ .kind = "mail", .command = "trace ", .takes_address = true },
 };
 

@@ -241,6 +241,8 @@ int person_strip(const struct admin *admin, struct store_account *account)
 	int ret = person_rights_end(admin, account);
 
 	if (!ret)
+		ret = references_end_tokens(&references, account, 1);
+	if (!ret)
 		ret = person_filters_end(admin, account);
 	if (!ret)
 		ret = shares_forget_owner(admin->mail, account);

@@ -49,6 +49,8 @@ static int references_end(struct references *references, const struct keel_buffe
 	if (!ret)
 		ret = references_find(references);
 	if (!ret)
+		ret = references_end_tokens(references, rows, n);
+	if (!ret)
 		ret = addresses_release(references->admin->mail, rows, n);
 	if (ret || !json_object_size(references->rows))
 		return ret;

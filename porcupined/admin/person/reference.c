@@ -5,19 +5,22 @@
 #include <stdlib.h>
 
 #include "porcupined/admin/person/reference_state.h"
+#include "porcupined/admin/role/role.h"
 #include "porcupined/mail/alias.h"
 #include "porcupined/mail/value/address.h"
 #include "porcupined/mail/value/kept.h"
+#include "porcupined/mail/value/senders.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
 #define PUBLISHED_MAX 1000 /* rows; a line of the control socket holds a MiB */
-#define HOLDER_FLAGS (STORE_ACCOUNT_LIST | STORE_ACCOUNT_GRANTS | STORE_ACCOUNT_SCRIPTED)
+#define HOLDER_FLAGS (STORE_ACCOUNT_LIST | STORE_ACCOUNT_GRANTS | STORE_ACCOUNT_SCRIPTED | STORE_ACCOUNT_SENDERS)
 
 void references_exit(struct references *references)
 {
 	json_decref(keel_take(references->fates));
 	json_decref(keel_take(references->rows));
+	json_decref(keel_take(references->tokens));
 	json_decref(keel_take(references->mirrors));
 }
 
@@ -173,7 +176,15 @@ json_t *references_publish(const struct references *references)
 		if (shown)
 			json_array_append_new(rows, shown);
 	}
+	json_array_extend(rows, references->tokens);
 	return rows;
+}
+
+int references_end_tokens(struct references *references, const struct store_account *accounts, size_t n)
+{
+	if (!references->tokens)
+		references->tokens = json_array();
+	return api_tokens_end(references->admin, accounts, n, references->tokens);
 }
 
 int references_each_named(const struct references *references, int (*each)(const char *address, void *arg), void *arg)
@@ -305,6 +316,8 @@ static int walk_try(struct references *references)
 		ret = holders_list(references, &holders);
 	if (!ret)
 		ret = reference_setting_visit(references);
+	if (!ret)
+		ret = reference_senders_visit(references, NULL);
 	if (ret)
 		return ret;
 	accounts = (const void *)holders.accounts.data;

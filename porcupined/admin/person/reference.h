@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * References: the places where an alias, a group, a mailing list, a forward, a script or a grant names a local
- * address. A rename moves them and a removal ends them, so that none passes to the next owner of the address. Functions
+ * References: the places where an alias, a group, a mailing list, a forward, a script, a grant or a sender list
+ * names a local address. A rename moves them and a removal ends them, so that none passes to the next owner of the address. Functions
  * block, need every shard, and return 0 or -errno. See Documentation/design/persons.md.
  */
 #ifndef PORCUPINED_ADMIN_PERSON_REFERENCE_H
@@ -27,6 +27,7 @@ struct references {
 	/* Private. */
 	json_t *fates;   /* by address */
 	json_t *rows;    /* one for each reference that was found */
+	json_t *tokens;  /* rows of the API tokens that have ended, as they are published */
 	json_t *mirrors; /* by domain: the domain to which its catch-all passes each name */
 	bool is_dry;
 };
@@ -47,6 +48,8 @@ int references_each_named(const struct references *references, int (*each)(const
 void references_log(const struct references *references, const char *message);
 /* Ends the references to an address that is no account's, and adds them to the result. */
 int references_end_name(const struct admin *admin, const char *address, json_t *result);
+/* Ends the API tokens that the accounts have created. They do not return. */
+int references_end_tokens(struct references *references, const struct store_account *accounts, size_t n);
 /* Returns an array of objects with "kind", "holder" and "address": those that admin->principal may see. */
 json_t *references_publish(const struct references *references);
 

@@ -7,6 +7,7 @@
 #include "porcupined/mail/list/state.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/kept.h"
+#include "porcupined/mail/value/senders.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define LIST_KIND_PREFIX "list-" /* and the role */
@@ -181,6 +182,8 @@ int reference_account_visit(struct references *references, const struct store_ac
 		ret = reference_forward_visit(references, holder);
 	if (!ret)
 		ret = reference_script_visit(references, holder);
+	if (!ret && holder->flags & STORE_ACCOUNT_SENDERS)
+		ret = reference_senders_visit(references, holder);
 	return ret;
 }
 

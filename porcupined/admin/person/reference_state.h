@@ -61,6 +61,8 @@ int reference_alias_visit(struct references *references, const char *alias, cons
 int reference_account_visit(struct references *references, const struct store_account *holder);
 int reference_forward_visit(struct references *references, const struct store_account *holder);
 int reference_script_visit(struct references *references, const struct store_account *holder);
+/* holder is NULL for the site's list. */
+int reference_senders_visit(struct references *references, const struct store_account *holder);
 int reference_setting_visit(struct references *references);
 /* Replaces a property that still has that lsn. is_compiled: nodes cache it with the account's script. */
 int reference_value_replace(struct mail *mail, const struct store_account *holder, const char *key, uint64_t lsn,

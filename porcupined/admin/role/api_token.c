@@ -8,10 +8,14 @@
 #include "porcupined/account/password.h"
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/verb.h"
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/used_name.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 
 #define TOKEN_PREFIX "porcupine_"
+#define PRINCIPAL_PREFIX "token:"
 #define TOKEN_NAME_MAX 64
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 #define KEY_SIZE (sizeof(API_TOKEN_KEY) + TOKEN_NAME_MAX)
@@ -81,10 +85,132 @@ static int tokens_load(const struct admin *admin, const char *prefix, struct sto
 static json_t *row_publish(json_t *row, const char *key)
 {
 	json_object_del(row, row_digest_key(row));
+	json_object_del(row, "creator");
 	if (row_has_expired(row))
 		json_object_set_new(row, "expired", json_true());
 	json_object_set_new(row, "name", json_string(key_name(key)));
 	return json_incref(row);
+}
+
+/* Finds the ID for the address in a row of 0.6.0 or earlier. An owner that has given it up since counts. */
+static int address_creator_find(struct mail *mail, const char *address, uint64_t created, struct store_account *out)
+{
+	struct used_name mark;
+	const int ret = used_name_read(mail, address, &mark);
+
+	if (ret)
+		return ret;
+	if (used_name_time(&mark) < created)
+		return admin_account_find(mail, address, out);
+	*out = (struct store_account){ .id = mark.owner };
+	return 0;
+}
+
+/* Sets a reference to the account behind a row, among all rows. Returns -ENOENT for porcupinectl and the dashboard. */
+static int creator_find(struct mail *mail, const json_t *rows, const json_t *row, char out[ACCOUNT_REF_SIZE])
+{
+	/* Tokens that were removed and added again can name each other. */
+	for (size_t hop = 0; hop <= json_object_size(rows); hop++) {
+		const char *ref = json_string_value(json_object_get(row, "creator")) ?: "";
+		const char *name = json_string_value(json_object_get(row, "created_by")) ?: "";
+		struct store_account account;
+		char key[KEY_SIZE];
+		int ret;
+
+		if (account_ref_is_valid(ref)) {
+			memcpy(out, ref, ACCOUNT_REF_SIZE);
+			return 0;
+		}
+		if (strchr(name, '@')) {
+			ret = address_creator_find(mail, name, (uint64_t)row_time(row, "created"), &account);
+			if (!ret)
+				account_ref_format(&account, out);
+			return ret;
+		}
+		if (strncmp(name, PRINCIPAL_PREFIX, strlen(PRINCIPAL_PREFIX)) != 0)
+			break;
+		snprintf(key, sizeof(key), API_TOKEN_KEY "%s", name + strlen(PRINCIPAL_PREFIX));
+		row = json_object_get(rows, key);
+	}
+	return -ENOENT;
+}
+
+/* A token that another has created belongs to the same account. */
+static int creator_record(const struct admin *admin, json_t *row, struct keel_buffer *error)
+{
+	json_auto_t *rows = json_object();
+	struct store_account account;
+	char ref[ACCOUNT_REF_SIZE];
+	int ret;
+
+	if (!admin->principal)
+		return 0;
+	if (strchr(admin->principal->name, '@')) {
+		ret = admin_account(admin, admin->principal->name, &account, error);
+		if (ret)
+			return ret;
+		account_ref_format(&account, ref);
+	} else {
+		ret = tokens_load(admin, API_TOKEN_KEY, &account, rows, error);
+		if (!ret)
+			ret = creator_find(admin->mail, rows, row, ref);
+		if (ret)
+			return ret == -ENOENT ? 0 : ret;
+	}
+	return json_object_set_new(row, "creator", json_string(ref)) ? -ENOMEM : 0;
+}
+
+/* Sets *out to the one of the accounts that has created the token, or to NULL. */
+static int creator_select(struct mail *mail, const json_t *rows, const json_t *row,
+			  const struct store_account *accounts, size_t n, const struct store_account **out)
+{
+	struct store_account named, present;
+	char ref[ACCOUNT_REF_SIZE];
+	int ret = creator_find(mail, rows, row, ref);
+
+	*out = NULL;
+	if (ret || !account_ref_parse(ref, &named))
+		return ret == -ENOENT ? 0 : ret;
+	ret = person_find(mail, ref, &present);
+	for (size_t i = 0; i < n; i++)
+		if (account_is_same(&accounts[i], &named) || (!ret && account_is_same(&accounts[i], &present)))
+			*out = &accounts[i];
+	return *out || ret == -ENOENT ? 0 : ret;
+}
+
+int api_tokens_end(const struct admin *admin, const struct store_account *accounts, size_t n, json_t *ended)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer cause = { 0 };
+	const bool is_shown = !admin->principal || admin->principal->role == ROLE_ADMINISTRATOR;
+	json_auto_t *rows = json_object();
+	struct store_account site;
+	const char *key;
+	json_t *row;
+	int failure = admin_account_find(admin->mail, QUEUE_ADDRESS, &site);
+
+	/* A store gets the account at a node's first start. */
+	if (failure)
+		return failure == -ENOENT ? 0 : failure;
+	failure = tokens_load(admin, API_TOKEN_KEY, &site, rows, &cause);
+	/* The shard of another token's creator may be down, which must not save these tokens. */
+	json_object_foreach(rows, key, row) {
+		const struct store_property_edit removal = { { key, "" }, .remove = true };
+		const struct store_account *creator;
+		int ret = creator_select(admin->mail, rows, row, accounts, n, &creator);
+
+		if (creator)
+			ret = admin_property_edit(admin->mail, &site, &removal);
+		if (ret)
+			failure = ret;
+		if (ret || !creator)
+			continue;
+		keel_log(KEEL_LOG_NOTICE, "an API token has ended with its creator's logins", "name", key_name(key),
+			 "account", creator->address, NULL);
+		if (is_shown)
+			json_array_append_new(ended, json_pack("{s:s, s:s, s:s}", "kind", "api-token", "holder",
+							       key_name(key), "address", creator->address));
+	}
+	return failure;
 }
 
 ADMIN_RUN(admin_api_token_add)
@@ -101,6 +227,8 @@ ADMIN_RUN(admin_api_token_add)
 		ret = role_parse(admin, request, NULL, row, error);
 	if (!ret)
 		ret = admin_lifetime(request, LIFETIME_MAX, &lifetime, error);
+	if (!ret)
+		ret = creator_record(admin, row, error);
 	if (!ret)
 		ret = password_generate(secret);
 	if (ret)

@@ -32,6 +32,11 @@ int role_protect_account(const struct admin *admin, const struct store_account *
 /* The same for a principal's request. site_account is the canonical value of sieve.site_account. */
 int role_protect(const struct admin *admin, const struct admin_verb *verb, json_t *request, const char *site_account,
 		 struct keel_buffer *error);
+/*
+ * Removes the API tokens that these accounts have created, also by way of another token. Appends a row of the kind
+ * "api-token" to 'ended' for each, if admin->principal may see the tokens.
+ */
+int api_tokens_end(const struct admin *admin, const struct store_account *accounts, size_t n, json_t *ended);
 /* Sets all but client, with ROLE_USER for an account that has no role. Blocks. Returns 0 or -errno. */
 int principal_load(struct mail *mail, const struct store_account *account, struct principal *out);
 

@@ -232,22 +232,6 @@ static int rights_check(const struct review *review)
 	return ret;
 }
 
-/* The tokens stay, since the site's programs may depend on them. Only an administrator may see their names. */
-static int tokens_check(const struct review *review)
-{
-	const struct principal *principal = review->admin->principal;
-	json_auto_t *answer = NULL, *names = NULL;
-	int ret;
-
-	if (principal && principal->role != ROLE_ADMINISTRATOR)
-		return 0;
-	ret = review_query(review, admin_api_token_list, &answer);
-	names = rows_select(json_object_get(answer, "tokens"), "name", "created_by", review->account->address);
-	secure_names_add(review->rows, "api-tokens", "The API tokens that the account has created still work: ", names,
-			 ". Remove each one that the owner does not know.");
-	return ret;
-}
-
 static const struct {
 	int (*run)(const struct review *review);
 	const char *subject;
@@ -259,7 +243,6 @@ static const struct {
 	{ .run = grants_check, .subject = "the granted sender addresses" },
 	{ .run = senders_check, .subject = "the blocked senders" },
 	{ .run = rights_check, .subject = "the role" },
-	{ .run = tokens_check, .subject = "the API tokens" },
 };
 
 json_t *secure_checks_list(const struct admin *admin, const struct store_account *account, const json_t *done,

@@ -74,6 +74,8 @@ static int leaving_run(struct leaving *leaving)
 	int ret = person_rights_end(admin, account);
 
 	if (!ret)
+		ret = references_end_tokens(&leaving->references, account, 1);
+	if (!ret)
 		ret = person_filters_end(admin, account);
 	if (!ret)
 		ret = person_redirect_end(admin->mail, account);

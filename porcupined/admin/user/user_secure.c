@@ -9,6 +9,7 @@
 #include "porcupined/account/password.h"
 #include "porcupined/admin/person/person.h"
 #include "porcupined/admin/queue/queue_change.h"
+#include "porcupined/admin/role/role.h"
 #include "porcupined/admin/user/secure_report.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/admin/web_record.h"
@@ -96,15 +97,30 @@ static int logins_end(struct securing *securing)
 				 securing->app_passwords);
 }
 
+static int tokens_end(struct securing *securing)
+{
+	json_auto_t *ended = json_array(), *names = json_array();
+	const int ret = api_tokens_end(securing->admin, &securing->account, 1, ended);
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(ended, i, row)
+		json_array_append(names, json_object_get(row, "holder"));
+	secure_names_add(securing->done, "api-tokens", "Removed the API tokens that the account has created: ", names,
+			 ".");
+	return ret;
+}
+
 static int queue_hold(struct securing *securing)
 {
 	keel_buffer_clear(&securing->cause);
 	return queue_account_hold(securing->admin, securing->account.address, &securing->entries, &securing->cause);
 }
 
-/* The spam must not leave during the wait. A failure of the hold shows when it is repeated. */
+/* The spam must not leave during the wait, nor a token work. A failure shows when the step is repeated. */
 static int sessions_await(struct securing *securing)
 {
+	tokens_end(securing);
 	queue_hold(securing);
 	keel_buffer_clear(&securing->cause);
 	keel_worker_wait_begin();
@@ -258,6 +274,7 @@ static const struct step {
 	{ .run = logins_end, .failure = "cannot end its logins" },
 	{ .run = filters_end, .failure = "cannot turn off its filters" },
 	{ .run = queue_hold, .failure = "cannot hold all its queued mail" },
+	{ .run = tokens_end, .failure = "cannot remove its API tokens" },
 	{ .run = outside_rules_end, .failure = "cannot change its stored scripts" },
 	{ .run = suspension_end, .failure = "cannot finish" },
 };

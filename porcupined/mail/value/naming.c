@@ -8,7 +8,10 @@
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/mail/value/property_kind.h"
 
-#define PERSON_HEAD 13 /* bytes before the address in a row of a mailing list */
+#define PERSON_HEAD 13          /* bytes before the address in a row of a mailing list */
+#define SENDER_HEAD 10          /* the same before the name in an entry of a sender list */
+#define SENDER_IS_EXTENDED 0x80 /* in its first byte */
+#define SENDER_EXTENSION 26     /* bytes, of which the first marks a mere recipient */
 #define SHARE_HEAD (sizeof("share/") + 2 * sizeof(struct store_id)) /* and the mailbox, and '/' */
 
 uint32_t naming_key(enum naming_kind kind, const char *text, size_t len)
@@ -88,6 +91,23 @@ static void fields_keys(const char *text, size_t len, char separator, bool is_ca
 	}
 }
 
+/* Most entries only record a recipient, and would fill the index. */
+static void senders_keys(const uint8_t *list, size_t len, struct keel_buffer *keys)
+{
+	for (size_t at = 0; at + SENDER_HEAD < len;) {
+		const bool is_extended = list[at] & SENDER_IS_EXTENDED;
+		const size_t name = at + SENDER_HEAD + 1, proof = name + list[name - 1];
+		size_t extension;
+
+		if (proof >= len)
+			return;
+		extension = proof + 1 + list[proof];
+		at = extension + (is_extended ? SENDER_EXTENSION : 0);
+		if (at <= len && !(is_extended && list[extension]))
+			address_keys((const char *)list + name, proof - name, false, keys);
+	}
+}
+
 void naming_property_keys(const char *key, size_t key_len, const void *value, size_t len, struct keel_buffer *keys)
 {
 	const struct property_kind *kind = property_kind_find_n(PROPERTY_OF_ACCOUNT, key, key_len);
@@ -107,6 +127,9 @@ void naming_property_keys(const char *key, size_t key_len, const void *value, si
 		break;
 	case PROPERTY_NAMING_SCRIPT:
 		script_keys(value, len, keys);
+		break;
+	case PROPERTY_NAMING_SENDERS:
+		senders_keys(value, len, keys);
 		break;
 	case PROPERTY_NAMING_SHARE:
 		if (key_len > SHARE_HEAD && key[SHARE_HEAD] == 'g')

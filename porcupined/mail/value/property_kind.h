@@ -39,6 +39,7 @@ enum property_naming {
 	PROPERTY_NAMING_FIELDS,   /* among fields that end with a NUL */
 	PROPERTY_NAMING_LIST_ROW, /* one, after the head of a mailing list's row */
 	PROPERTY_NAMING_SCRIPT,   /* in a script's redirects */
+	PROPERTY_NAMING_SENDERS,  /* in the entries of a sender list */
 	PROPERTY_NAMING_SHARE,    /* a group, at the end of the key */
 };
 
@@ -61,6 +62,7 @@ enum property_naming {
 	X(APP_PASSWORD_REMOVED, ACCOUNT, "app-password-removed/", COPY) \
 	X(WEB_SESSIONS, ACCOUNT, "web-sessions", DROP, .credential = PROPERTY_CREDENTIAL_LOGIN) \
 	X(RESET, ACCOUNT, "reset", DROP, .credential = PROPERTY_CREDENTIAL_LOGIN) \
+	X(SIGN_ON, ACCOUNT, "sign-on", COPY, .credential = PROPERTY_CREDENTIAL_LOGIN) \
 	X(TOTP, ACCOUNT, "totp", COPY, .credential = PROPERTY_CREDENTIAL_RIGHT) \
 	X(ROLE, ACCOUNT, "role", FUNCTION, .credential = PROPERTY_CREDENTIAL_RIGHT) \
 	X(GRANTS, ACCOUNT, "sending/from", COPY, .credential = PROPERTY_CREDENTIAL_RIGHT, \
@@ -71,7 +73,7 @@ enum property_naming {
 	X(ACCOUNT_MILTER_NOTICE, ACCOUNT, "milter/held", COPY) \
 	X(POP3_NOTICE, ACCOUNT, "pop3/junk", COPY) \
 	X(QUOTA_NOTICE, ACCOUNT, "quota/warned", COPY) \
-	X(SENDERS, ACCOUNT, "senders/entries", COPY) \
+	X(SENDERS, ACCOUNT, "senders/entries", COPY, .naming = PROPERTY_NAMING_SENDERS) \
 	X(SENDERS_INDEX, ACCOUNT, "senders/index", COPY, .readers = PROPERTY_FRONT_DELIVERY) \
 	X(SCRIPT, ACCOUNT, "sieve/script/", COPY, PROPERTY_FOR_SCRIPTS, .naming = PROPERTY_NAMING_SCRIPT) \
 	X(SCRIPT_ACTIVE, ACCOUNT, "sieve/active", COPY, PROPERTY_FOR_SCRIPTS, .naming = PROPERTY_NAMING_SCRIPT) \

@@ -13,7 +13,6 @@ static const struct {
 	{ "shares", { .label = "Shares", .href = "/accounts/shares?address={address}" } },
 	{ "senders", { .label = "Senders", .href = "/accounts/senders?address={address}" } },
 	{ "role", { .label = "History", .href = "/history" } },
-	{ "api-tokens", { .label = "API tokens", .href = "/tokens" } },
 	{ "mail", { .label = "Trace", .href = "/trace?q={address}", .verb = "trace" } },
 };
 
