@@ -88,6 +88,7 @@ ROUTES = [
 	("queue.show", DESK, {"entry": 1}, 404),
 	("directory.check", DESK, {}, ANY),
 	*((f"queue.{action}", ROOT, {"all": True}) for action in ("hold", "retry", "remove")),
+	("user.sign_on.clear", ROOT, {"all": True}),
 	*((route, ROOT, {"name": "temporary"}) for route in ("api_token.add", "api_token.remove")),
 	("route.add", ROOT, {"domain": "routed.test", "hop": "127.0.0.1:1"}),
 	("route.remove", ROOT, {"domain": "routed.test"}),

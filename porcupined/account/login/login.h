@@ -22,8 +22,7 @@ struct login {
 	bool has_identity;
 	bool is_master; /* a master user has entered that account */
 	bool is_token;
-	bool is_password;          /* neither a token nor the webmail's pass */
-	struct token_login *token; /* during the look-up of its account */
+	bool is_password; /* neither a token nor the webmail's pass */
 	char password[PASSWORD_MAX];
 	bool found;
 	bool cached; /* the password needs no hashing */

@@ -153,18 +153,7 @@ static void account_decide(struct token_login *t, int error, const char *why)
 		token_login_admit(t);
 }
 
-static void account_found(struct mail_call *call)
-{
-	struct login *l = KEEL_CONTAINER_OF(call, struct login, find.call);
-	struct token_login *t = keel_take(l->token);
-
-	if (call->error && call->error != -ENOENT)
-		account_decide(t, -EAGAIN, "the store is unavailable");
-	else
-		account_decide(t, 0, token_account_refuse(call->error ? NULL : &l->account));
-}
-
-/* On a thread of the directory. A client may send any of its user's names as the identity. */
+/* On a thread of the directory, if there is one. A client may send any of its user's names as the identity. */
 static void user_search(struct keel_worker_job *job)
 {
 	struct token_login *t = KEEL_CONTAINER_OF(job, struct token_login, job);
@@ -192,10 +181,10 @@ static void account_find(struct token_login *t)
 	const struct login_client *c = l->client;
 	const int ret = token_user_parse(c, t->check.user, l->user);
 
+	t->user = (struct token_user){ c, &t->check, &l->account };
+	t->job.run = user_search;
+	t->job.done = user_searched;
 	if (directory_is_configured(c->loop->node->directory)) {
-		t->user = (struct token_user){ c, &t->check, &l->account };
-		t->job.run = user_search;
-		t->job.done = user_searched;
 		if (!directory_submit(c->loop->node->directory, &t->job))
 			token_login_fail(t, -EAGAIN, "too many logins wait for the directory");
 		return;
@@ -205,13 +194,7 @@ static void account_find(struct token_login *t)
 				 "the value of oauth.username_claim is not an address or a login name");
 		return;
 	}
-	l->token = t;
-	l->find = (struct mail_account){ .call = { .box = c->loop->box, .done = account_found },
-					 .address = l->user,
-					 .account = &l->account,
-					 .current = true };
-	if (mail_account(c->loop->node->mail, &l->find) != MAIL_PENDING)
-		account_found(&l->find.call);
+	keel_worker_submit(c->loop->node->workers, KEEL_WORKER_QUICK, &t->job);
 }
 
 static void check_finish(struct token_login *t)

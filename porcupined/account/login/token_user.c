@@ -5,6 +5,8 @@
 
 #include "porcupined/account/ldap/directory.h"
 #include "porcupined/account/login/login.h"
+#include "porcupined/account/login/token_binding.h"
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
@@ -36,9 +38,10 @@ int token_user_parse(const struct login_client *c, const char *name, char out[AD
 	return 0;
 }
 
-const char *token_account_refuse(const struct store_account *account)
+/* Returns why a token does not open the account, or NULL. */
+static const char *account_refuse(const struct store_account *account)
 {
-	if (!account || !login_account_is_user(account))
+	if (!login_account_is_user(account))
 		return NO_ACCOUNT;
 	if (account->flags & STORE_ACCOUNT_DISABLED)
 		return "account suspended";
@@ -97,12 +100,13 @@ static int former_owner_check(const struct search *search)
 		return search_fail(search, -ENOENT, "the token's user has left the directory");
 	if (!ret && issued > 0 && *search->address)
 		ret = used_name_read(search->node->mail, search->address, &mark);
-	if (ret)
+	if (!ret && (issued <= 0 || used_name_time(&mark) < (uint64_t)issued))
+		return 0;
+	if (!ret)
+		ret = person_has_id(search->node->mail, account, &mark.owner);
+	if (ret < 0)
 		return search_fail(search, -EAGAIN, "the store is unavailable");
-	if (used_name_time(&mark) >= (uint64_t)issued && issued > 0 &&
-	    memcmp(&mark.owner, &account->id, sizeof(account->id)) != 0)
-		return search_fail(search, -ENOENT, "the token is from before its address changed hands");
-	return 0;
+	return ret ? 0 : search_fail(search, -ENOENT, "the token is from before its address changed hands");
 }
 
 /* Lists the entries that the token names: by ID, or else as a password login would find them. */
@@ -188,9 +192,13 @@ int token_user_find(struct token_user *user)
 
 	if (!ret && !search.has_id)
 		ret = former_owner_check(&search);
-	why = ret ? NULL : token_account_refuse(user->account);
-
-	return why ? search_fail(&search, -ENOENT, why) : ret;
+	if (ret)
+		return ret;
+	why = account_refuse(user->account);
+	if (why)
+		return search_fail(&search, -ENOENT, why);
+	user->has_entry_id = search.has_id;
+	return token_binding_check(user, search.node->mail);
 }
 
 bool token_user_has_name(const struct token_user *user, const char *name)

@@ -12,16 +12,15 @@ struct token_user {
 	const struct login_client *client; /* for its node and rules */
 	const struct oauth_check *check;
 	struct store_account *account;
+	bool has_entry_id;       /* the token has the ID of the account's entry in the directory */
 	char why[OAUTH_WHY_MAX]; /* after an error, for the operator */
 };
 
 /* Any thread. The address that the provider's user name stands for without a directory. Returns 0, or -errno if none. */
 int token_user_parse(const struct login_client *c, const char *name, char out[ADDRESS_MAX]);
-/* Blocks, also for the directory. Fills *account. Returns 0, -ENOENT or -EAGAIN. */
+/* Blocks, also for the directory. Fills *account. Returns 0, -ENOENT, -EKEYREJECTED or -EAGAIN. */
 int token_user_find(struct token_user *user);
 /* Blocks. Whether the directory knows the account's user by that name. */
 bool token_user_has_name(const struct token_user *user, const char *name);
-/* Returns why a token does not open the account, or NULL. */
-const char *token_account_refuse(const struct store_account *account);
 
 #endif

@@ -114,7 +114,7 @@ int web_login_find(const struct login_client *client, const struct oauth_check *
 	struct token_user user = { client, check, account };
 	const int ret = token_user_find(&user);
 
-	if (ret == -ENOENT)
+	if (ret == -ENOENT || ret == -EKEYREJECTED)
 		web_login_note_refusal(client, check->user, user.why, false);
 	return ret;
 }

@@ -36,7 +36,6 @@ bool oauth_flow_begin(struct oauth_flow *flow, struct keel_buffer *url)
 {
 	json_auto_t *discovery = oauth_provider_discover(flow->provider, &flow->check);
 	const char *endpoint = endpoint_find(flow, discovery, "authorization_endpoint");
-	const bool by_email = !strcmp(flow->config.username_claim, "email");
 	unsigned char digest[SHA256_DIGEST_LENGTH];
 	char challenge[2 * sizeof(digest)] = "";
 
@@ -48,7 +47,8 @@ bool oauth_flow_begin(struct oauth_flow *flow, struct keel_buffer *url)
 	keel_buffer_printf(url, "%s%cresponse_type=code", endpoint, strchr(endpoint, '?') ? '&' : '?');
 	oauth_parameter_append(url, "client_id", flow->config.client_id);
 	oauth_parameter_append(url, "redirect_uri", flow->redirect_uri);
-	oauth_parameter_append(url, "scope", by_email ? "openid email" : "openid email profile");
+	/* Entra ID leaves out "oid" without the scope "profile". */
+	oauth_parameter_append(url, "scope", "openid email profile");
 	oauth_parameter_append(url, "state", flow->state);
 	oauth_parameter_append(url, "nonce", flow->nonce);
 	/* OpenID Connect Core 3.1.2.1: max_age makes auth_time a required claim. */

@@ -55,6 +55,8 @@ VISITOR_OP(openid_finish)
 	if (!*code || !oauth_flow_finish(&flow, code))
 		return flow_fail(visitor, &flow.check);
 	ret = web_login_find(&visitor->client, &flow.check, &visitor->account);
+	if (ret == -EKEYREJECTED)
+		return VISIT_OTHER_IDENTITY;
 	if (ret)
 		return ret == -ENOENT ? VISIT_NO_ACCOUNT : VISIT_UNAVAILABLE;
 	visitor->authenticated = flow.authenticated;

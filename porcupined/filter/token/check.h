@@ -9,6 +9,7 @@
 #include "porcupined/mail/value/address.h"
 
 #define OAUTH_WHY_MAX 512
+#define OAUTH_SUBJECT_SIZE 256 /* OpenID Connect Core 2 */
 
 enum oauth_validation { OAUTH_VALIDATION_SIGNATURE, OAUTH_VALIDATION_INTROSPECTION };
 
@@ -34,6 +35,14 @@ enum oauth_verdict {
 	OAUTH_NEEDS_PROVIDER, /* only from that and oauth_check_screen() */
 };
 
+/* Who the provider says that the user is. A text is "" if the token lacks its claim. */
+struct oauth_identity {
+	const char *audience; /* the setting for which the token is; a subject may differ between audiences */
+	char subject[OAUTH_SUBJECT_SIZE];
+	char object[OAUTH_SUBJECT_SIZE]; /* Entra ID's "tid" and "oid", which are the same for all audiences */
+	char domain[OAUTH_SUBJECT_SIZE]; /* Google's "hd" */
+};
+
 struct oauth_check {
 	const struct oauth_config *config;
 	const char *token;
@@ -41,8 +50,9 @@ struct oauth_check {
 	uint64_t began;            /* monotonic ms; config->timeout runs from here */
 
 	enum oauth_verdict verdict;
-	char user[ADDRESS_MAX];  /* OAUTH_VALID: the claim's value, an address or a name without a domain */
-	char id[ADDRESS_MAX];    /* the same for oauth.id_claim, or else for "sub"; "" if the token has none */
+	char user[ADDRESS_MAX]; /* OAUTH_VALID: the claim's value, an address or a name without a domain */
+	char id[ADDRESS_MAX];   /* the same for oauth.id_claim, or else for "sub"; "" if the token has none */
+	struct oauth_identity identity;
 	int64_t issued;          /* Unix seconds; 0 if the token does not say */
 	char why[OAUTH_WHY_MAX]; /* the cause of another verdict, for the operator; it never holds the token */
 };

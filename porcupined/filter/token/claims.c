@@ -6,6 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
+#define GOOGLE_ISSUER "https://accounts.google.com"
+
 bool oauth_check_fail(struct oauth_check *check, enum oauth_verdict verdict, const char *format, ...)
 {
 	va_list arguments;
@@ -152,6 +154,30 @@ static bool id_read(struct oauth_check *check, const json_t *claims)
 	return true;
 }
 
+static bool identity_read(struct oauth_check *check, const json_t *claims, const char *audience)
+{
+	const char *subject = oauth_claim_text(claims, "sub"), *domain = oauth_claim_text(claims, "hd");
+	const char *tenant = oauth_claim_text(claims, "tid"), *object = oauth_claim_text(claims, "oid");
+	const json_t *number = json_object_get(claims, "sub");
+	struct oauth_identity *identity = &check->identity;
+
+	if (strlen(subject) >= OAUTH_SUBJECT_SIZE || strlen(domain) >= OAUTH_SUBJECT_SIZE ||
+	    strlen(tenant) + 1 + strlen(object) >= OAUTH_SUBJECT_SIZE)
+		return oauth_check_fail(check, OAUTH_INVALID, "the token's claim sub, hd, tid or oid is too long");
+	/* Anyone can register a private Google account under an address at which they could once read mail. */
+	if (!*domain && !strcmp(check->config->issuer, GOOGLE_ISSUER))
+		return oauth_check_fail(check, OAUTH_INVALID,
+					"the token lacks the claim \"hd\", so it is that of a private Google account");
+	*identity = (struct oauth_identity){ .audience = audience };
+	strcpy(identity->subject, subject);
+	if (json_is_integer(number))
+		sprintf(identity->subject, "%" JSON_INTEGER_FORMAT, json_integer_value(number));
+	strcpy(identity->domain, domain);
+	if (*tenant && *object)
+		stpcpy(stpcpy(stpcpy(identity->object, tenant), "/"), object);
+	return true;
+}
+
 bool oauth_user_read(struct oauth_check *check, const json_t *claims)
 {
 	const char *name = check->config->username_claim, *dot = strrchr(name, '.');
@@ -198,7 +224,7 @@ static bool grant_check(struct oauth_check *check, const json_t *claims, int64_t
 		return oauth_check_fail(check, OAUTH_INVALID, "the token is bound to a key, and is not a bearer token");
 	if (!kind_check(check, claims) || !start_check(check, claims, now) || !scope_check(check, claims))
 		return false;
-	return oauth_user_read(check, claims);
+	return identity_read(check, claims, check->config->audience) && oauth_user_read(check, claims);
 }
 
 bool oauth_claims_check(struct oauth_check *check, const json_t *claims, int64_t now)
@@ -247,5 +273,5 @@ bool oauth_identity_check(struct oauth_check *check, const json_t *claims, const
 		return oauth_check_fail(check, OAUTH_INVALID, "the ID token has the nonce of another login");
 	if (!issuer_check(check, claims) || !expiry_check(check, claims, now))
 		return false;
-	return start_check(check, claims, now);
+	return start_check(check, claims, now) && identity_read(check, claims, client);
 }

@@ -64,7 +64,8 @@ enum visit_verdict {
 	VISIT_PROVIDER_REFUSES,
 	VISIT_PROVIDER_UNAVAILABLE,
 	VISIT_DIRECTORY_UNAVAILABLE,
-	VISIT_KEY_WRONG, /* the webmail's */
+	VISIT_KEY_WRONG,      /* the webmail's */
+	VISIT_OTHER_IDENTITY, /* the account is bound to another user of the provider */
 	VISIT_VERDICTS
 };
 

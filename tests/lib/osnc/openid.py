@@ -112,7 +112,7 @@ class Provider:
 
 	def claims(self, user, **changes):
 		"""A change to None removes the claim."""
-		claims = {"iss": self.issuer, "aud": AUDIENCE, "sub": secrets.token_hex(8), "email": user, "scope": "openid mail",
+		claims = {"iss": self.issuer, "aud": AUDIENCE, "sub": user, "email": user, "scope": "openid mail",
 			  "exp": int(time.time()) + 86400, **changes}
 		return {name: value for name, value in claims.items() if value is not None}
 

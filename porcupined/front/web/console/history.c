@@ -69,6 +69,7 @@ static const struct {
 	{ "user.secure", "Secured the stolen account" },
 	{ "user.senders.add", "Allowed or blocked a sender for" },
 	{ "user.senders.remove", "Removed an allowed or blocked sender of" },
+	{ "user.sign_on.clear", "Cleared the sign-on binding of" },
 	{ "user.suspend", "Suspended" },
 	{ "user.totp.add", "Turned on the second factor of" },
 	{ "user.totp.confirm", "Required application passwords for" },

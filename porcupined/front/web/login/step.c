@@ -19,6 +19,9 @@ static const struct refusal {
 	[VISIT_NO_ROLE] = { HTTP_FORBIDDEN,
 			    "This account has no role in the console. An administrator assigns one on the page Roles." },
 	[VISIT_NO_ACCOUNT] = { HTTP_FORBIDDEN, "Your user has no active mail account here." },
+	[VISIT_OTHER_IDENTITY] = { HTTP_FORBIDDEN,
+				   "The mail account of this address belongs to another user of the provider. "
+				   "Sign in as your organisation's user, or ask an administrator, who finds the cause in the trace." },
 	[VISIT_PASSWORD_WRONG] = { HTTP_FORBIDDEN, "The current password is wrong." },
 	[VISIT_PASSWORD_FOREIGN] = { HTTP_FORBIDDEN,
 				     "Application passwords and master logins work only in mail clients. Use the account's own password." },
