@@ -23,6 +23,7 @@
 #include "tools/lib/keel/thread.h"
 #include "tools/lib/keel/worker.h"
 
+struct account_setup;
 struct keel_metric;
 struct mail;
 
@@ -333,6 +334,7 @@ struct mail_edit {
 	const char *const *targets;   /* of an alias: see MAIL_ALIAS_FORWARD; NULL-terminated */
 	const struct store_mailbox_names *mailboxes; /* of a new account, subscribed; NULL is none */
 	bool is_exclusive;                           /* see store_txn_exclusive() */
+	const struct account_setup *setup;           /* optional: see mail/value/account_setup.h */
 };
 
 struct mail_submit {

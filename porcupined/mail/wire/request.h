@@ -7,7 +7,7 @@
 #include "porcupined/mail/codec.h"
 
 /* Rises with any new field, command or kind of listing. A request has the lowest that can express it. */
-#define REQUEST_VERSION 9
+#define REQUEST_VERSION 10
 #define PART_AHEAD_MAX 64
 
 /* MAIL_OP_PART: the next bytes of a message. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/mail/wire/request.h"
+#include "porcupined/mail/value/account_setup.h"
 #include "porcupined/mail/value/import.h"
 #include "porcupined/mail/value/kept.h"
 #include "tools/lib/keel/cleanup.h"
@@ -58,9 +59,33 @@ static void delivery_code(struct codec *c, struct store_delivery *delivery)
 		delivery_code_filtering(c, delivery);
 }
 
+static void setup_code(struct codec *c, struct account_setup *setup)
+{
+	setup->n_properties = codec_count(c, setup->n_properties, TEXT_BYTES);
+	codec_allocate(c, (void *)&setup->properties, setup->n_properties, sizeof(*setup->properties));
+	for (size_t i = 0; setup->properties && i < setup->n_properties; i++) {
+		codec_property(c, &setup->properties[i]);
+		codec_require(c, setup->properties[i].value || !setup->properties[i].len);
+	}
+	setup->n_mailboxes = codec_count(c, setup->n_mailboxes, TEXT_BYTES);
+	codec_allocate(c, (void *)&setup->mailboxes, setup->n_mailboxes, sizeof(*setup->mailboxes));
+	for (size_t i = 0; setup->mailboxes && i < setup->n_mailboxes; i++) {
+		codec_text(c, &setup->mailboxes[i].name);
+		codec_u32(c, &setup->mailboxes[i].uidvalidity);
+		codec_u32(c, &setup->mailboxes[i].uidnext);
+		codec_u32(c, &setup->mailboxes[i].first_recent);
+		codec_u32(c, &setup->mailboxes[i].uses);
+	}
+	setup->n_subscriptions = codec_count(c, setup->n_subscriptions, TEXT_BYTES);
+	codec_allocate(c, (void *)&setup->subscriptions, setup->n_subscriptions, sizeof(*setup->subscriptions));
+	for (size_t i = 0; setup->subscriptions && i < setup->n_subscriptions; i++)
+		codec_text(c, &setup->subscriptions[i]);
+}
+
 static void edit_code(struct codec *c, struct mail_edit *edit)
 {
 	struct store_mailbox_names *names;
+	struct account_setup *setup;
 	const char **targets;
 	size_t n = 0;
 
@@ -84,6 +109,9 @@ static void edit_code(struct codec *c, struct mail_edit *edit)
 		CODEC_NUMBER(c, names->n, KEEL_COUNT(names->name));
 	for (size_t i = 0; names && i < names->n; i++)
 		codec_chars(c, names->name[i], sizeof(names->name[i]));
+	setup = c->version >= 10 ? codec_optional(c, (void *)&edit->setup, 1, sizeof(*setup)) : NULL;
+	if (setup)
+		setup_code(c, setup);
 }
 
 static void submit_code_arrays(struct codec *c, struct mail_submit *r)
@@ -155,6 +183,9 @@ static bool edit_has_alias_condition(const struct mail_edit *edit)
 
 uint16_t request_submit_version(const struct mail_submit *request)
 {
+	for (size_t i = 0; i < request->n_edits; i++)
+		if (request->edits[i].setup)
+			return 10;
 	if (request->command == MAIL_IMPORT)
 		return 9;
 	for (size_t i = 0; i < request->n_edits; i++)

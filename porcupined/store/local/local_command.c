@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "porcupined/mail/name.h"
+#include "porcupined/mail/value/account_setup.h"
 #include "porcupined/store/local/quota.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/thread.h"
@@ -268,8 +269,13 @@ static int account_put(struct store_txn *txn, struct mail_edit *edit)
 	const bool fresh = !memcmp(&edit->account.id, &none, sizeof(none));
 	const int ret = store_txn_account(txn, &edit->account);
 
-	return ret || !fresh || !edit->mailboxes ? ret
-						 : store_txn_account_mailboxes(txn, &edit->account, edit->mailboxes);
+	if (ret)
+		return ret;
+	if (edit->setup)
+		return store_txn_account_setup(txn, &edit->account, fresh, edit->setup);
+	if (!fresh || !edit->mailboxes)
+		return 0;
+	return store_txn_account_mailboxes(txn, &edit->account, edit->mailboxes);
 }
 
 static int link_edit(struct store_txn *txn, const struct mail_edit *edit)

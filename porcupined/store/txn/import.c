@@ -21,7 +21,7 @@ int store_txn_deliver_further(struct store_txn *txn, struct store_body **body, c
 }
 
 static int counter_append(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
-			  const struct record_counter *counter)
+			  const struct record_counter *counter, enum txn_guard guard)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer payload = { 0 };
 	struct txn_record row = {
@@ -29,7 +29,7 @@ static int counter_append(struct store_txn *txn, const struct store_account *acc
 			    .bucket = account->bucket,
 			    .account = account->id,
 			    .object = *mailbox },
-		.guard = TXN_GUARD_PLACE,
+		.guard = guard,
 	};
 	const int ret = record_put_counter(&payload, counter);
 
@@ -42,7 +42,7 @@ int store_txn_mailbox_raise(struct store_txn *txn, const struct store_account *a
 {
 	if (uidnext > STORE_IMPORTED_MAX)
 		return -EINVAL;
-	return counter_append(txn, account, mailbox, &(struct record_counter){ .uidnext = uidnext });
+	return counter_append(txn, account, mailbox, &(struct record_counter){ .uidnext = uidnext }, TXN_GUARD_PLACE);
 }
 
 /* The mailbox may have been imported or restored before, so clients can know MODSEQs above any fixed number. */
@@ -52,7 +52,17 @@ int txn_mailbox_advance(struct store_txn *txn, const struct store_account *accou
 	const struct record_counter counter = { .uidnext = uidnext,
 						.modseq = keel_clock_ms(CLOCK_REALTIME) * MODSEQS_PER_MS };
 
-	return counter_append(txn, account, mailbox, &counter);
+	return counter_append(txn, account, mailbox, &counter, TXN_GUARD_PLACE);
+}
+
+int txn_mailbox_start(struct store_txn *txn, const struct store_account *account, const struct store_id *mailbox,
+		      uint32_t uidvalidity, uint32_t uidnext)
+{
+	const struct record_counter counter = { .uidvalidity = uidvalidity,
+						.uidnext = uidnext,
+						.modseq = keel_clock_ms(CLOCK_REALTIME) * MODSEQS_PER_MS };
+
+	return counter_append(txn, account, mailbox, &counter, TXN_GUARD_NONE);
 }
 
 int store_txn_mailbox_restore(struct store_txn *txn, const struct store_account *account,
