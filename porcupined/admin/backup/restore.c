@@ -5,9 +5,11 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "porcupined/admin/rename/rename.h"
 #include "porcupined/admin/transfer/backup.h"
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
@@ -22,6 +24,11 @@ void restore_note(struct restore *restore, const char *format, ...)
 	keel_buffer_vprintf(&restore->notes, format, arguments);
 	va_end(arguments);
 	keel_buffer_putc(&restore->notes, '\n');
+}
+
+void restore_note_unknown(struct restore *restore, const char *owner, const char *key)
+{
+	restore_note(restore, "%s: this release does not know the property %s, which is copied unchanged", owner, key);
 }
 
 int restore_progress(const struct restore *restore)
@@ -83,17 +90,69 @@ static int restore_named(struct restore *restore, const char *name, uint16_t buc
 	return store_saved_each_account(restore->saved, &query, restore_account, restore);
 }
 
-/* The account may have had another address at the time of the backup, and this one may have been another account's. */
+struct person_search {
+	struct restore *restore;
+	char person[ACCOUNT_REF_SIZE];
+};
+
+static int person_visit(const struct store_saved_account *saved, void *arg)
+{
+	const struct person_search *search = arg;
+	char person[ACCOUNT_REF_SIZE];
+
+	if (search->restore->found || kept_account_is_name(saved->account.address))
+		return 0;
+	restore_person_of(saved, person);
+	return strcmp(person, search->person) != 0 ? 0 : restore_account(saved, search->restore);
+}
+
+/* name may be NULL. */
+static int person_search_run(struct person_search *search, const char *name, unsigned first, unsigned last)
+{
+	const struct store_saved_query query = { .range = { (uint16_t)first, (uint16_t)last }, .address = name };
+
+	if (search->restore->found)
+		return 0;
+	return store_saved_each_account(search->restore->saved, &query, person_visit, search);
+}
+
+/* Between two restores a person has had an account of which neither the reference nor the address need be known. */
+static int person_search_all(struct person_search *search)
+{
+	const struct store_snapshot_set *set = search->restore->set;
+	int ret = 0;
+
+	for (size_t i = 0; i < set->n; i++) {
+		const struct store_range range = set->parts[i].range;
+
+		for (unsigned first = range.first; !ret && first <= range.last; first += STEP_BUCKETS)
+			ret = person_search_run(search, NULL, first, MIN(first + STEP_BUCKETS - 1, range.last));
+	}
+	return ret;
+}
+
+/* The person may have had another address at the time of the backup, and this one may have been another person's. */
 static int restore_current(struct restore *restore)
 {
+	const uint16_t bucket = address_bucket(restore->address);
+	struct person_search search = { .restore = restore };
 	char ref[ACCOUNT_REF_SIZE];
 	struct store_account account;
-	const int ret = admin_account_find(restore->admin->mail, restore->address, &account);
+	int ret = admin_account_find(restore->admin->mail, restore->address, &account);
 
 	if (ret)
 		return ret == -ENOENT ? 0 : ret;
 	account_ref_format(&account, ref);
-	return restore_named(restore, ref, account.bucket);
+	ret = restore_named(restore, ref, account.bucket);
+	if (!ret)
+		ret = person_of(restore->admin->mail, &account, search.person);
+	if (ret || !strcmp(search.person, ref))
+		return ret;
+	ret = person_search_run(&search, search.person, account_ref_bucket(search.person),
+				account_ref_bucket(search.person));
+	if (!ret)
+		ret = person_search_run(&search, restore->address, bucket, bucket);
+	return ret ? ret : person_search_all(&search);
 }
 
 struct saved_link {
@@ -133,8 +192,10 @@ static int restore_one(struct restore *restore)
 		ret = restore_named(restore, restore->address, bucket);
 	if (!ret && !restore->found)
 		ret = restore_linked(restore, bucket);
-	if (ret || restore->found)
+	if (ret)
 		return ret;
+	if (restore->found)
+		return restore_choices_adapt(restore);
 	return admin_say(restore->error, -ENOENT, "the backup has no account or list %s", restore->address);
 }
 
@@ -148,6 +209,7 @@ static int part_restore(struct restore *restore, struct store_range range)
 			{ (uint16_t)first, (uint16_t)(last < range.last ? last : range.last) },
 			.kept = true,
 			.unheld = restore->lost,
+			.end = restore_whole_flush,
 		};
 
 		restore->done = first;
@@ -172,7 +234,9 @@ static int restore_all(struct restore *restore)
 		return ret;
 	if (restore->accounts && restore->selection.scope == SELECTION_DOMAIN)
 		restore_note_kept(restore, NULL);
-	ret = restore_aliases(restore, NULL);
+	ret = restore_choices_adapt(restore);
+	if (!ret)
+		ret = restore_aliases(restore, NULL);
 	return ret ? ret : restore_site(restore);
 }
 
@@ -361,6 +425,10 @@ static void restore_exit(struct restore *restore)
 	keel_buffer_free(&restore->notes);
 	keel_buffer_free(&restore->shared);
 	free(restore->sources);
+	keel_buffer_free(&restore->wholes);
+	json_decref(restore->persons);
+	json_decref(restore->choosers);
+	json_decref(restore->shared_mailboxes);
 	json_decref(restore->successors);
 	json_decref(restore->mailboxes);
 	selection_report_exit(&restore->report);
@@ -372,9 +440,13 @@ ADMIN_RUN(admin_restore_accounts)
 	static pthread_mutex_t running = PTHREAD_MUTEX_INITIALIZER;
 	KEEL_CLEANUP(keel_files_exit) struct keel_files files = { .root = -1 };
 	KEEL_CLEANUP(restore_exit)
-	struct restore restore = {
-		.admin = admin, .error = error, .mailboxes = json_array(), .notes.limit = ADMIN_FINDINGS_MAX
-	};
+	struct restore restore = { .admin = admin,
+				   .error = error,
+				   .persons = json_object(),
+				   .choosers = json_object(),
+				   .shared_mailboxes = json_object(),
+				   .mailboxes = json_array(),
+				   .notes.limit = ADMIN_FINDINGS_MAX };
 	struct backup_job job = { .files = &files, .force = json_is_true(json_object_get(request, "force")) };
 	char into[STORE_ADDRESS_MAX];
 	const char *path;

@@ -12,8 +12,8 @@
 #include "porcupined/store/backup/saved.h"
 
 #define RESTORE_KEY_PREFIX "restore/" /* of the properties that record a restore's progress */
-/* With an account's id in the backup. The value is a reference to the account that was first restored from it. */
-#define RESTORE_REVIVAL_KEY RESTORE_KEY_PREFIX "revived/"
+/* With the ID of a lost site's QUEUE_ADDRESS. The value is the time of its latest backup that was restored in full. */
+#define RESTORE_ORIGIN_KEY RESTORE_KEY_PREFIX "origin/"
 
 enum restore_extent {
 	RESTORE_MISSING,     /* into an account that is in use */
@@ -53,6 +53,12 @@ struct restore {
 	struct keel_buffer shared;      /* see store_saved_shared_bodies() */
 	struct restore_source *sources; /* for each of those */
 
+	json_t *persons;           /* those whose account this pass has met in the backup */
+	json_t *choosers;          /* the references of users who may have subscribed to shared mailboxes */
+	json_t *shared_mailboxes;  /* by ID in the backup: the owner's person, and the name */
+	struct keel_buffer wholes; /* struct target: the accounts that wait for restore_whole_flush() */
+	uint64_t whole_records, whole_bytes;
+
 	struct selection_report report;
 	json_t *mailboxes;        /* of a selected account: a row for each that is created or gets mail */
 	struct keel_buffer notes; /* lines */
@@ -67,6 +73,8 @@ struct restore {
 /* ---- restore.c ---- */
 
 void restore_note(struct restore *restore, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Reports a property that is copied although mail/value/property_kind.h has no row for it. */
+void restore_note_unknown(struct restore *restore, const char *owner, const char *key);
 /* Reports progress. -ECANCELED: the client or the node has given the command up. */
 int restore_progress(const struct restore *restore);
 /* Reads the property's value. An absent one is no error. */
@@ -121,10 +129,15 @@ int restore_batch_add(struct restore_batch *batch, const struct store_saved_mess
 int restore_batch_flush(struct restore_batch *batch);
 void restore_batch_exit(struct restore_batch *batch);
 
+/* ---- restore_choice.c: subscriptions to shared mailboxes ---- */
+
+/* For each selected account, also if the site has it already. */
+int restore_choices_note(struct restore *restore, const struct store_saved_account *saved, const char *person);
+/* After all accounts. */
+int restore_choices_adapt(const struct restore *restore);
+
 /* ---- restore_kept.c ---- */
 
-/* Whether restore_kept() is in charge of the property. */
-bool restore_key_is_kept(const char *key);
 bool restore_term_is_over(struct kept_term term);
 /* Whether the backup has deleted messages of the account. */
 bool restore_kept_exists(const struct store_saved_account *saved);
@@ -136,6 +149,12 @@ int restore_kept(struct restore *restore, const struct store_saved_account *save
 /* Adds the missing mailboxes and messages. In a dry run, an account that does not exist yet has the id zero. */
 int restore_mail(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
 		 enum restore_extent extent);
+
+struct account_setup_mailbox;
+
+/* Describes each mailbox of a new account. One without messages is then complete, and needs nothing of restore_mail(). */
+int restore_mailboxes_plan(const struct restore *restore, const struct store_saved_account *saved,
+			   struct account_setup_mailbox *out);
 
 /* ---- restore_match.c ---- */
 
@@ -151,6 +170,16 @@ int restore_match(struct restore *restore, const struct store_saved_account *sav
 int restore_message_digest(struct mail *mail, const struct store_account *account, const struct store_message *message,
 			   uint8_t *digest);
 
+/* ---- restore_person.c ---- */
+
+void restore_person_of(const struct store_saved_account *saved, char out[ACCOUNT_REF_SIZE]);
+/* The new person for an account whose own has another account with an address. It is the same at each call. */
+void restore_person_derive(const struct store_account *account, char out[ACCOUNT_REF_SIZE]);
+/* As person_find(), but also finds a removed account that is kept. That has only its ID and bucket. */
+int restore_person_locate(const struct restore *restore, const char *ref, struct store_account *out);
+/* Precedes the undeletion of an account: gives it its person back, or a new one if a restored copy has that. */
+int restore_person_return(struct mail *mail, const struct store_account *account);
+
 /* ---- restore_reference.c ---- */
 
 /* Adapts the references that a restored account holds to the renames and removals since the backup. */
@@ -159,9 +188,8 @@ int restore_references_adapt(struct restore *restore, const struct store_account
 int restore_targets_adapt(struct restore *restore, const char *alias, json_t *targets);
 /* Whether the address is known to be that of the same person as in the backup. */
 bool restore_address_is_kept(struct restore *restore, const char *address);
-/* Brings back the references that ended with the backup's account. */
-int restore_references_return(struct restore *restore, const struct store_saved_account *saved,
-			      const struct store_account *account);
+/* Brings back the references that ended with the person's last account. */
+int restore_references_return(struct restore *restore, const struct store_account *account);
 
 /* ---- restore_removal.c: names that the site has removed on purpose ---- */
 
@@ -176,8 +204,8 @@ enum restore_verdict {
 int restore_name_check(const struct restore *restore, const char *name);
 /* Whether an account that the site lacks stays removed: 1, 0 or -errno. Sets the time of its removal, or 0. */
 int restore_account_stays_removed(const struct restore *restore, const struct store_account *saved, uint64_t *removed);
-/* Advises undelete if the site still keeps that account or, for NULL, any of the selected domain. */
-void restore_note_kept(struct restore *restore, const struct store_account *saved);
+/* Advises undelete if the site still keeps an account of that person or, for NULL, any of the selected domain. */
+void restore_note_kept(struct restore *restore, const struct store_saved_account *saved);
 
 /* ---- restore_script.c ---- */
 
@@ -197,29 +225,35 @@ int restore_secret_renew(struct restore *restore, const char *address, struct st
 
 /* ---- restore_share.c ---- */
 
-/* Whether restore_shares() is in charge of the property. */
-bool restore_key_is_share(const char *key);
-/* For an account that is restored whole, after its mailboxes: the shares that it gives, and those that it has. */
+/*
+ * For an account that is restored whole, after its mailboxes: the shares that it gives, and those that it has. is_known:
+ * shares on this site may name its person by another ID than the saved one.
+ */
 int restore_shares(struct restore *restore, const struct store_saved_account *saved,
-		   const struct store_account *account);
+		   const struct store_account *account, bool is_known);
 
 /* ---- restore_site.c: what belongs to no account ---- */
 
 /* Both add the missing one of that name or, for NULL, all that are selected. */
 int restore_domains(struct restore *restore, const char *name);
 int restore_aliases(struct restore *restore, const char *name);
-/* The DKIM keys, the history, the SRS secret and the outbound queue; for a domain, only its keys and history. */
+/* The DKIM keys, the other properties, the SRS secret and the outbound queue; for a domain, only its keys and history. */
 int restore_site(struct restore *restore);
-/*
- * Whether the account that has the saved one's address is another person's: 1, 0 or -errno. Without a directory's IDs,
- * that is so if this site has seen the address change hands; on a new site, an operator has created the account again.
- */
-int restore_account_is_stranger(const struct restore *restore, const struct store_account *saved,
-				const struct store_account *account, bool was_restored);
+
+/* ---- restore_site_property.c ---- */
+
+/* For a new site, after the accounts: copies the properties of the backup's QUEUE_ADDRESS, except the keys. */
+int restore_site_properties(struct restore *restore, const struct store_saved_account *saved,
+			    const struct store_account *site);
 
 /* ---- restore_stray.c ---- */
 
 /* Adds the mail that the backup has for accounts of other shards. */
 int restore_strays(struct restore *restore);
+
+/* ---- restore_whole.c ---- */
+
+/* Completes the accounts that restore_account() has put off. The end() of a query, whose arg is the restore. */
+int restore_whole_flush(void *arg);
 
 #endif

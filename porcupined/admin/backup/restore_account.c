@@ -1,59 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/*
- * An account's record and properties. An account that is restored whole refuses logins until its mail is there, because
- * a synchronizing client would delete its copies of the rest. A property tells a later run how far this one has come.
- */
+/* Finds the site's counterpart of an account of the backup, and decides what it gets. */
 #include <errno.h>
-#include <time.h>
 
+#include "porcupined/admin/backup/restore_target.h"
 #include "porcupined/admin/person/person.h"
-#include "porcupined/admin/backup/restore.h"
-#include "porcupined/admin/role/role.h"
-#include "porcupined/admin/web_record.h"
 #include "porcupined/admin/undelete/undelete.h"
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
-#define STATE_KEY RESTORE_KEY_PREFIX "state"
-#define STATE_PENDING "pending"
-#define STATE_KEPT_DUE "kept-due" /* done, but for the deleted mail */
-#define STATE_DONE "done"
-#define BATCH_PROPERTIES 50000
-#define BATCH_BYTES (16u << 20)
-
-enum target_kind {
-	TARGET_ABSENT,
-	TARGET_BLANK,    /* the postmaster that came with its domain */
-	TARGET_PENDING,  /* an earlier restore was interrupted */
-	TARGET_ORIGINAL, /* the backup's own account, or one that was restored before */
-	TARGET_OTHER,    /* created anew since */
-};
-
-struct target {
-	struct restore *restore;
-	const struct store_saved_account *saved;
-	struct store_account account;
-	enum target_kind kind;
-	bool kept_due;
-	uint64_t removed; /* Unix seconds; 0 unless the site has removed the account */
-};
-
-/* A removed account has a hidden name. */
-static const char *account_address(const struct store_account *account)
-{
-	return kept_account_parse(account, &(struct kept_term){ 0 }) ?: account->address;
-}
-
-/* Reads the present record of the account that has the saved one's name. */
-static int target_load(struct target *target)
+int target_load(struct target *target)
 {
 	const struct store_account *saved = &target->saved->account;
 	struct mail *mail = target->restore->admin->mail;
+	char ref[ACCOUNT_REF_SIZE];
 
 	if (kept_account_is_name(saved->address))
 		return undelete_account_find_name(mail, saved, &target->account);
-	return admin_account_find(mail, saved->address, &target->account);
+	if (store_id_is_zero(&target->account.id))
+		return admin_account_find(mail, saved->address, &target->account);
+	account_ref_format(&target->account, ref);
+	return admin_account_find(mail, ref, &target->account);
 }
 
 int restore_account_is_pending(const struct admin *admin, const struct store_account *account)
@@ -66,63 +35,111 @@ int restore_account_is_pending(const struct admin *admin, const struct store_acc
 	return state.len == strlen(STATE_PENDING) && !memcmp(state.data, STATE_PENDING, state.len);
 }
 
-/* Sets *renamed if the backup's own account still exists, under another address. */
-static int target_find_renamed(struct target *target, bool *renamed)
+/* Finds the backup's own account, or else the one of its person. */
+static int target_find_person(struct target *target)
 {
 	const struct store_account *saved = &target->saved->account;
+	struct mail *mail = target->restore->admin->mail;
+	const bool is_removed = kept_account_is_name(saved->address);
 	char ref[ACCOUNT_REF_SIZE];
 	struct store_account account;
 	int ret;
 
 	account_ref_format(saved, ref);
-	ret = admin_account_find(target->restore->admin->mail, ref, &account);
+	ret = admin_account_find(mail, ref, &account);
+	/* A removed account is kept beside its restored copy. */
+	if (ret == -ENOENT && !is_removed)
+		ret = person_find(mail, target->person, &account);
 	if (ret)
-		return ret == -ENOENT ? 0 : ret;
-	*renamed = true;
+		return ret;
 	target->account = account;
-	target->kind = TARGET_ORIGINAL;
-	if (!kept_account_is_name(saved->address))
+	if (!is_removed && strcmp(saved->address, account.address) != 0)
 		restore_note(target->restore, "%s has been renamed to %s", saved->address, account.address);
 	return 0;
+}
+
+/* Releases up to 0.6.0 have restored accounts without their person. Returns 1, 0 or -errno. */
+static int target_is_earlier_copy(const struct target *target)
+{
+	const struct store_account *saved = &target->saved->account;
+	struct used_name mark;
+	int ret;
+
+	if (saved->created != target->account.created)
+		return 0;
+	ret = used_name_read(target->restore->admin->mail, saved->address, &mark);
+	if (ret)
+		return ret;
+	return !used_name_time(&mark) || !restore_id_compare(&mark.owner, &saved->id) ||
+	       !restore_id_compare(&mark.owner, &target->account.id);
+}
+
+/* Whether the restored account that has the saved one's name is the same person's: 1, 0 or -errno. */
+static int target_is_copy(struct target *target, bool is_pending)
+{
+	char person[ACCOUNT_REF_SIZE], ref[ACCOUNT_REF_SIZE];
+	const int ret = person_of(target->restore->admin->mail, &target->account, person);
+
+	if (ret)
+		return ret;
+	/* The name of a removed account has its ID. */
+	if (!strcmp(person, target->person) || kept_account_is_name(target->account.address))
+		return 1;
+	account_ref_format(&target->account, ref);
+	target->is_foreign = strcmp(person, ref) != 0;
+	if (target->is_foreign)
+		return 0;
+	return is_pending ? 1 : target_is_earlier_copy(target);
 }
 
 static int target_find(struct target *target)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer state = { 0 };
 	const struct store_account *saved = &target->saved->account;
-	int ret = target_load(target);
+	int ret = target_find_person(target);
+	int is_same = !ret;
+	bool is_pending;
 
-	if (ret == -ENOENT || (!ret && !account_is_same(saved, &target->account))) {
-		bool renamed = false;
-		const int error = target_find_renamed(target, &renamed);
-
-		if (error || renamed)
-			return error;
-	}
+	if (ret == -ENOENT)
+		ret = target_load(target);
 	if (ret == -ENOENT) {
 		target->kind = TARGET_ABSENT;
 		return 0;
 	}
 	if (!ret)
 		ret = restore_property_read(target->restore, &target->account, STATE_KEY, &state);
+	if (ret)
+		return ret;
 	target->kept_due = !strcmp(keel_buffer_text(&state), STATE_KEPT_DUE);
-	if (!strcmp(keel_buffer_text(&state), STATE_PENDING))
-		target->kind = TARGET_PENDING;
-	else if (state.len || !memcmp(&saved->id, &target->account.id, sizeof(saved->id)))
-		target->kind = TARGET_ORIGINAL;
+	is_pending = !strcmp(keel_buffer_text(&state), STATE_PENDING);
+	is_same |= account_is_same(saved, &target->account);
+	if (!is_same && state.len)
+		is_same = target_is_copy(target, is_pending);
+	if (is_same < 0)
+		return is_same;
+	if (is_same)
+		target->kind = is_pending ? TARGET_PENDING : TARGET_ORIGINAL;
 	else if (admin_is_postmaster(saved->address) && !*target->account.hash && !target->account.flags)
 		target->kind = TARGET_BLANK;
 	else
 		target->kind = TARGET_OTHER;
-	return ret;
+	return 0;
 }
 
+/*
+ * Whether an account that was created anew is another person's: 1, 0 or -errno. Without a directory's IDs, that is so if
+ * the address has changed hands. Otherwise an operator has created the account again, on a new site.
+ */
 static int target_is_stranger(const struct target *target)
 {
-	if (target->kind < TARGET_ORIGINAL)
+	const struct store_account *saved = &target->saved->account;
+	const char *saved_id = directory_account_id(saved), *id = directory_account_id(&target->account);
+
+	if (target->kind != TARGET_OTHER)
 		return 0;
-	return restore_account_is_stranger(target->restore, &target->saved->account, &target->account,
-					   target->kind == TARGET_ORIGINAL);
+	if (saved_id && id)
+		return strcmp(saved_id, id) != 0;
+	return target->is_foreign ? 1 : address_is_used(target->restore->admin->mail, saved->address, NULL);
 }
 
 int restore_account_follow(struct restore *restore, const struct store_saved_account *saved,
@@ -130,8 +147,10 @@ int restore_account_follow(struct restore *restore, const struct store_saved_acc
 {
 	struct restore quiet = { .admin = restore->admin };
 	struct target target = { .restore = &quiet, .saved = saved };
-	int ret = target_find(&target);
+	int ret;
 
+	restore_person_of(saved, target.person);
+	ret = target_find(&target);
 	keel_buffer_free(&quiet.notes);
 	if (ret || target.kind == TARGET_ABSENT)
 		return ret ? ret : -ENOENT;
@@ -168,132 +187,6 @@ static int target_check(const struct target *target, const char **conflict)
 	return ret;
 }
 
-/* Appends the edits of one command, from the property *next on. One of them may borrow renewed. */
-static int properties_gather(const struct target *target, size_t *next, struct keel_buffer *edits,
-			     struct keel_buffer *renewed)
-{
-	const struct store_saved_account *saved = target->saved;
-	const uint64_t now = (uint64_t)time(NULL);
-	size_t bytes = 0;
-
-	for (size_t n = 0; *next < saved->n_properties && n < BATCH_PROPERTIES && bytes < BATCH_BYTES; n++) {
-		struct store_property_edit edit = { saved->properties[(*next)++] };
-		const bool expired = edit.property.expires && edit.property.expires <= now;
-		int ret;
-
-		if (expired || !strncmp(edit.property.key, RESTORE_KEY_PREFIX, strlen(RESTORE_KEY_PREFIX)))
-			continue;
-		if (restore_key_is_share(edit.property.key))
-			continue;
-		if (!target->restore->address && restore_key_is_kept(edit.property.key))
-			continue;
-		/* These may have ended since the backup. */
-		if (!strcmp(edit.property.key, WEB_SESSIONS_KEY) || !strcmp(edit.property.key, WEB_RESET_KEY))
-			continue;
-		ret = restore_secret_renew(target->restore, account_address(&saved->account), &edit.property, renewed);
-		if (ret)
-			return ret;
-		bytes += edit.property.len + strlen(edit.property.key);
-		keel_buffer_append(edits, &edit, sizeof(edit));
-	}
-	return edits->failed;
-}
-
-/* Stores the account's record together with its state, and with the other edits. */
-static int target_put(struct target *target, const char *state, struct keel_buffer *edits)
-{
-	const struct store_property_edit mark = { { STATE_KEY, state, strlen(state) } };
-	struct mail_edit edit = { MAIL_EDIT_ACCOUNT, target->account };
-	struct mail_submit submit = { .command = MAIL_DIRECTORY, .edits = &edit, .n_edits = 1 };
-	int ret = keel_buffer_append(edits, &mark, sizeof(mark));
-
-	/* target_check() has found no alias. */
-	edit.is_exclusive = store_id_is_zero(&edit.account.id);
-	/* With many accounts the waits would add up, and a lease only refuses logins for a moment longer. */
-	submit.skips_lease = !target->restore->address;
-	submit.properties = (const void *)edits->data;
-	submit.n_properties = edits->len / sizeof(mark);
-	if (!ret)
-		ret = restore_submit(target->restore, &submit);
-	target->account = edit.account;
-	return ret;
-}
-
-static int target_index_role(const struct target *target)
-{
-	for (size_t i = 0; i < target->saved->n_properties; i++) {
-		if (strcmp(target->saved->properties[i].key, ROLE_KEY) != 0)
-			continue;
-		restore_note(target->restore, "%s has the backup's role (see porcupinectl role list)",
-			     account_address(&target->account));
-		if (target->restore->selection.dry_run)
-			return 0;
-		return role_index_add(target->restore->admin->mail, &target->account);
-	}
-	return 0;
-}
-
-static int target_begin(struct target *target)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 }, renewed = { 0 };
-	const struct store_account *saved = &target->saved->account;
-	size_t next = 0;
-	int ret = properties_gather(target, &next, &edits, &renewed);
-
-	if (target->kind != TARGET_PENDING) {
-		memcpy(target->account.address, saved->address, sizeof(saved->address));
-		memcpy(target->account.hash, saved->hash, sizeof(saved->hash));
-		target->account.quota = saved->quota;
-	}
-	/* An operator may have suspended the account since an interrupted restore. */
-	target->account.flags &= STORE_ACCOUNT_SUSPENDED;
-	target->account.flags |= saved->flags | STORE_ACCOUNT_DISABLED;
-	restore_logins_note(target->restore, account_address(saved), saved->flags);
-	if (!ret)
-		ret = target_put(target, STATE_PENDING, &edits);
-	while (!ret && next < target->saved->n_properties) {
-		struct mail_submit update = { .command = MAIL_UPDATE, .account = &target->account };
-
-		keel_buffer_clear(&edits);
-		ret = properties_gather(target, &next, &edits, &renewed);
-		update.properties = (const void *)edits.data;
-		update.n_properties = edits.len / sizeof(*update.properties);
-		if (!ret)
-			ret = restore_submit(target->restore, &update);
-	}
-	return ret ? ret : target_index_role(target);
-}
-
-/* The record is read again, because an operator may have changed it meanwhile. */
-static int target_finish(struct target *target)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 };
-	const struct store_account *saved = &target->saved->account;
-	const struct store_id id = target->account.id;
-	const bool always_disabled = saved->flags & STORE_ACCOUNT_DISABLED && !(saved->flags & STORE_ACCOUNT_SUSPENDED);
-	int ret;
-
-	if (target->restore->selection.dry_run)
-		return 0;
-	ret = target_load(target);
-	if (ret)
-		return ret;
-	if (memcmp(&id, &target->account.id, sizeof(id)) != 0)
-		return -ESTALE;
-	target->account.created = saved->created;
-	if (!always_disabled && !(target->account.flags & STORE_ACCOUNT_SUSPENDED))
-		target->account.flags &= ~(uint32_t)STORE_ACCOUNT_DISABLED;
-	return target_put(target, STATE_DONE, &edits);
-}
-
-static int target_restore_kept(const struct target *target)
-{
-	struct store_account shown = target->account; /* commands go by its id, and notes by its address */
-
-	snprintf(shown.address, sizeof(shown.address), "%s", account_address(&target->account));
-	return restore_kept(target->restore, target->saved, &shown);
-}
-
 /* Completes an account that an earlier release has restored without its deleted mail. */
 static int target_resume_kept(struct target *target)
 {
@@ -309,111 +202,19 @@ static int target_resume_kept(struct target *target)
 	return ret ? ret : restore_submit(target->restore, &update);
 }
 
-static int target_subscribe(const struct target *target)
-{
-	int ret = 0;
-
-	for (size_t i = 0; !ret && i < target->saved->n_subscriptions; i++)
-		ret = restore_submit(target->restore, &(struct mail_submit){ .command = MAIL_SUBSCRIBE,
-									     .account = &target->account,
-									     .name = target->saved->subscriptions[i] });
-	return ret;
-}
-
-/*
- * A restored account continues the UIDs of the backup, and nothing tells how far it had come once it is removed again. So
- * only one restore may do that. The queue's account, which outlasts the others, remembers it.
- */
-struct revival {
-	struct store_account keeper;
-	char key[STORE_PROPERTY_KEY_MAX];
-	bool has_keeper, repeated;
-};
-
-static int revival_find(const struct target *target, struct revival *revival)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
-	char id[33];
-	int ret = admin_account_find(target->restore->admin->mail, QUEUE_ADDRESS, &revival->keeper);
-
-	admin_id_text(&target->saved->account.id, id);
-	snprintf(revival->key, sizeof(revival->key), RESTORE_REVIVAL_KEY "%s", id);
-	if (ret == -ENOENT) /* no node has run on this store yet */
-		return 0;
-	revival->has_keeper = true;
-	if (!ret)
-		ret = restore_property_read(target->restore, &revival->keeper, revival->key, &value);
-	revival->repeated = value.len > 0;
-	return ret;
-}
-
-static int revival_record(const struct target *target, const struct revival *revival)
-{
-	char ref[ACCOUNT_REF_SIZE];
-	const struct store_property_edit mark = { { revival->key, ref, ACCOUNT_REF_SIZE - 1 } };
-	struct mail_submit update = {
-		.command = MAIL_UPDATE, .account = &revival->keeper, .properties = &mark, .n_properties = 1
-	};
-
-	if (revival->repeated) {
-		restore_note(target->restore,
-			     "%s: was restored before, so its mailboxes got a new UIDVALIDITY; "
-			     "IMAP clients will download them again",
-			     target->account.address);
-		return 0;
-	}
-	account_ref_format(&target->account, ref);
-	return revival->has_keeper ? restore_submit(target->restore, &update) : 0;
-}
-
-static int target_adapt(struct target *target)
-{
-	int ret = target_load(target);
-
-	if (!ret)
-		ret = restore_references_adapt(target->restore, &target->account);
-	if (ret)
-		return ret;
-	return restore_references_return(target->restore, target->saved, &target->account);
-}
-
-static int target_restore_whole(struct target *target)
+static int target_revive(struct target *target)
 {
 	struct restore *restore = target->restore;
-	struct revival revival = { 0 };
-	const uint64_t before = restore->messages;
-	int ret = revival_find(target, &revival);
+	int ret = target_revival_find(target);
 
 	if (!ret && restore->address)
-		ret = restore_domains(restore, strrchr(restore->address, '@') + 1);
+		ret = restore_domains(restore, strrchr(target->saved->account.address, '@') + 1);
 	if (!ret)
-		ret = target_begin(target);
-	if (!ret && restore->address)
-		ret = restore_aliases(restore, restore->address);
-	if (!ret && !restore->selection.dry_run)
-		ret = target_adapt(target);
-	if (!ret)
-		ret = restore_mail(restore, target->saved, &target->account,
-				   revival.repeated ? RESTORE_WHOLE_AGAIN : RESTORE_WHOLE);
-	if (!ret)
-		ret = target_subscribe(target);
-	if (!ret && !restore->selection.dry_run)
-		ret = restore_shares(restore, target->saved, &target->account);
-	if (!ret && !restore->address)
-		ret = target_restore_kept(target);
-	if (!ret)
-		ret = revival_record(target, &revival);
-	if (!ret)
-		ret = target_finish(target);
-	if (ret)
-		return ret;
+		ret = target_restore_whole(target);
 	/* The look needs every shard, so it is not repeated for each account of a site. */
-	if (restore->address)
-		restore_note_kept(restore, &target->saved->account);
-	selection_report_add(&restore->report, SELECTION_RETURNS, target->account.address, restore->messages - before,
-			     target->removed);
-	restore->accounts++;
-	return 0;
+	if (!ret && restore->address)
+		restore_note_kept(restore, target->saved);
+	return ret;
 }
 
 static int target_restore(struct target *target)
@@ -429,7 +230,7 @@ static int target_restore(struct target *target)
 	if (ret)
 		return ret > 0 ? 0 : ret;
 	if (target->kind <= TARGET_PENDING && !restore->selection.mailbox)
-		return target_restore_whole(target);
+		return target_revive(target);
 	restore->accounts_present++;
 	/* Its owner has deleted the mail that it lacks, so only a restore that names it brings that back. */
 	if (target->kind == TARGET_ORIGINAL && !restore->address)
@@ -450,29 +251,10 @@ static int target_restore(struct target *target)
 
 /* ---- removed accounts ---- */
 
-static int removed_fill(struct target *target)
-{
-	const struct store_saved_account *saved = target->saved;
-	struct store_account shown = target->account; /* commands go by its id, and notes by its address */
-	bool has_shares = false;
-	int ret;
-
-	snprintf(shown.address, sizeof(shown.address), "%s", account_address(&saved->account));
-	for (size_t i = 0; i < saved->n_properties; i++)
-		has_shares |= restore_key_is_share(saved->properties[i].key);
-	if (has_shares)
-		restore_note(target->restore, "%s: the shares of this removed account are not restored", shown.address);
-	ret = restore_mail(target->restore, saved, &shown, RESTORE_WHOLE);
-	if (!ret)
-		ret = target_subscribe(target);
-	return ret ? ret : target_restore_kept(target);
-}
-
 /* It gets its hidden name at once, so it never has an address, and ends its term as it would have. */
 static int removed_restore(struct target *target, struct kept_term term)
 {
 	struct restore *restore = target->restore;
-	struct revival revival = { 0 };
 	int ret;
 
 	if (restore_term_is_over(term)) {
@@ -481,23 +263,15 @@ static int removed_restore(struct target *target, struct kept_term term)
 	}
 	ret = target_find(target);
 	if (!ret)
-		ret = revival_find(target, &revival);
+		ret = target_revival_find(target);
 	if (ret)
 		return ret;
 	/* One that was restored before has been undeleted or purged since. */
-	if (target->kind != TARGET_PENDING && (target->kind != TARGET_ABSENT || revival.repeated)) {
+	if (target->kind != TARGET_PENDING && (target->kind != TARGET_ABSENT || target->is_repeated)) {
 		restore->accounts_present++;
 		return target_resume_kept(target);
 	}
-	ret = target_begin(target);
-	if (!ret)
-		ret = removed_fill(target);
-	if (!ret && !revival.repeated)
-		ret = revival_record(target, &revival);
-	if (!ret)
-		ret = target_finish(target);
-	restore->kept_accounts += !ret;
-	return ret;
+	return target_restore_whole(target);
 }
 
 /* An account that was created again since the backup may be another person's. */
@@ -512,9 +286,6 @@ static int target_restore_mail(struct target *target)
 	ret = target_find(target);
 	if (ret || target->kind != TARGET_ORIGINAL || kept_account_is_name(target->account.address))
 		return ret;
-	/* A restored account has a new ID, but the time of creation of its original. */
-	if (!account_is_same(saved, &target->account) && saved->created != target->account.created)
-		return 0;
 	restore->accounts_present++;
 	return restore_mail(restore, target->saved, &target->account, restore->extent);
 }
@@ -532,6 +303,20 @@ static int target_restore_into(struct target *target)
 	return restore_mail(restore, target->saved, &target->account, RESTORE_MISSING);
 }
 
+/* An undelete by release 0.6.0 can leave a person with two accounts. The second must not be taken for the first. */
+static int target_note_person(struct target *target)
+{
+	struct restore *restore = target->restore;
+
+	if (!restore->address && !kept_account_is_name(target->saved->account.address)) {
+		if (json_object_get(restore->persons, target->person))
+			restore_person_derive(&target->saved->account, target->person);
+		if (json_object_set_new(restore->persons, target->person, json_true()))
+			return -ENOMEM;
+	}
+	return restore_choices_note(restore, target->saved, target->person);
+}
+
 int restore_account(const struct store_saved_account *saved, void *arg)
 {
 	struct target target = { .restore = arg, .saved = saved };
@@ -545,6 +330,7 @@ int restore_account(const struct store_saved_account *saved, void *arg)
 	if (!restore->address && !selection_has(&restore->selection, account_address(&saved->account)))
 		return 0;
 	restore->found = true;
+	restore_person_of(saved, target.person);
 	ret = restore_progress(restore);
 	if (!ret && restore->mail_only)
 		return target_restore_mail(&target);
@@ -559,6 +345,8 @@ int restore_account(const struct store_saved_account *saved, void *arg)
 	}
 	if (ret > 0)
 		return 0;
+	if (!ret)
+		ret = target_note_person(&target);
 	if (!ret && kept_account_parse(&saved->account, &term))
 		return restore->address ? 0 : removed_restore(&target, term);
 	if (!ret)

@@ -76,6 +76,11 @@ static struct store_id mailbox_follow(const struct kept_copier *copier, struct s
 	return id;
 }
 
+static bool restore_key_is_kept(const char *key)
+{
+	return !strncmp(key, KEPT_MAILBOX_KEY, strlen(KEPT_MAILBOX_KEY));
+}
+
 static int deleted_mailbox_restore(const struct kept_copier *copier, const struct store_property *property)
 {
 	struct kept_mailbox_edit note;
@@ -91,11 +96,6 @@ static int deleted_mailbox_restore(const struct kept_copier *copier, const struc
 	note.edit.condition = STORE_IF_ABSENT;
 	ret = admin_property_edit(copier->mail, copier->account, &note.edit);
 	return ret == -EEXIST ? 0 : ret;
-}
-
-bool restore_key_is_kept(const char *key)
-{
-	return !strncmp(key, KEPT_MAILBOX_KEY, strlen(KEPT_MAILBOX_KEY));
 }
 
 /* ---- messages ---- */

@@ -7,6 +7,7 @@
 
 #include "porcupined/admin/backup/restore.h"
 #include "porcupined/message/use.h"
+#include "porcupined/mail/value/account_setup.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define SYSTEM_FLAGS ((1u << STORE_KEYWORD_SHIFT) - 1)
@@ -134,6 +135,20 @@ static int messages_copy(struct copier *copier, const struct store_saved_message
 
 /* ---- UIDs ---- */
 
+static bool uids_fit(const struct store_saved_mailbox *saved)
+{
+	return saved->uidnext <= UID_KEPT_MAX && saved->uidvalidity && saved->uidvalidity <= STORE_IMPORTED_MAX;
+}
+
+/* The first UID for new mail. */
+static uint32_t uids_next(const struct restore *restore, const struct store_saved_mailbox *saved)
+{
+	const uint64_t now = (uint64_t)time(NULL), taken = restore->set->parts->time;
+	const uint64_t age = now > taken ? now - taken : 0;
+
+	return saved->uidnext + UID_GAP + (uint32_t)(age < UID_GAP_AGE_MAX ? age : UID_GAP_AGE_MAX);
+}
+
 /* Sets *keeps if the target has the backup's UIDVALIDITY from a restore, and has not yet passed the gap. */
 static int uids_adopt(struct copier *copier, const struct store_saved_mailbox *saved, bool *keeps)
 {
@@ -141,7 +156,7 @@ static int uids_adopt(struct copier *copier, const struct store_saved_mailbox *s
 	int ret;
 
 	*keeps = false;
-	if (saved->uidnext > UID_KEPT_MAX || !saved->uidvalidity || saved->uidvalidity > STORE_IMPORTED_MAX)
+	if (!uids_fit(saved))
 		return 0;
 	if (target->uidnext != 1) {
 		*keeps = target->uidvalidity == saved->uidvalidity && target->uidnext < saved->uidnext + UID_GAP;
@@ -177,9 +192,7 @@ static int uids_verify(const struct copier *copier, const struct store_saved_mai
 
 static int uids_finish(struct copier *copier, const struct store_saved_mailbox *saved)
 {
-	const uint64_t now = (uint64_t)time(NULL), taken = copier->restore->set->parts->time;
-	const uint64_t age = now > taken ? now - taken : 0;
-	const uint32_t next = saved->uidnext + UID_GAP + (uint32_t)(age < UID_GAP_AGE_MAX ? age : UID_GAP_AGE_MAX);
+	const uint32_t next = uids_next(copier->restore, saved);
 	bool intact;
 	/* The check comes before the raise, which a repeat takes for the end; and after it, for mail in between. */
 	int ret = uids_verify(copier, saved, next, &intact);
@@ -219,15 +232,13 @@ static bool target_find(struct copier *copier, const struct store_saved_mailbox 
 	return found;
 }
 
-static int claims_load(struct copier *copier)
+/* Returns one for each mailbox, to free(), or NULL. */
+static struct message_use_claim *claims_new(const struct store_saved_account *saved)
 {
-	const struct store_saved_account *saved = copier->saved;
+	struct message_use_claim *claims = calloc(saved->n_mailboxes + 1, sizeof(*claims));
 
-	copier->claims = calloc(saved->n_mailboxes + 1, sizeof(*copier->claims));
-	if (!copier->claims)
-		return -ENOMEM;
-	for (size_t i = 0; i < saved->n_mailboxes; i++) {
-		struct message_use_claim *claim = &copier->claims[i];
+	for (size_t i = 0; claims && i < saved->n_mailboxes; i++) {
+		struct message_use_claim *claim = &claims[i];
 
 		claim->name = saved->mailboxes[i].name;
 		claim->uses = saved->mailboxes[i].uses;
@@ -237,15 +248,37 @@ static int claims_load(struct copier *copier)
 		for (size_t k = 0; k < saved->n_subscriptions; k++)
 			claim->subscribed |= !strcmp(saved->subscriptions[k], claim->name);
 	}
-	return 0;
+	return claims;
 }
 
-static uint32_t mailbox_uses(const struct copier *copier, const struct store_saved_mailbox *saved)
+/* claims may be NULL. */
+static uint32_t mailbox_uses(const struct store_saved_account *saved, const struct message_use_claim *claims,
+			     const struct store_saved_mailbox *mailbox)
 {
-	if (saved->uses || !copier->claims)
-		return saved->uses;
-	return message_use_settle(copier->claims, copier->saved->n_mailboxes,
-				  (size_t)(saved - copier->saved->mailboxes));
+	if (mailbox->uses || !claims)
+		return mailbox->uses;
+	return message_use_settle(claims, saved->n_mailboxes, (size_t)(mailbox - saved->mailboxes));
+}
+
+int restore_mailboxes_plan(const struct restore *restore, const struct store_saved_account *saved,
+			   struct account_setup_mailbox *out)
+{
+	KEEL_AUTO_FREE struct message_use_claim *claims = claims_new(saved);
+
+	if (!claims)
+		return -ENOMEM;
+	for (size_t i = 0; i < saved->n_mailboxes; i++) {
+		const struct store_saved_mailbox *mailbox = &saved->mailboxes[i];
+
+		out[i] = (struct account_setup_mailbox){ .name = mailbox->name,
+							 .uses = mailbox_uses(saved, claims, mailbox) };
+		if (mailbox->n || !uids_fit(mailbox))
+			continue;
+		out[i].uidvalidity = mailbox->uidvalidity;
+		out[i].uidnext = uids_next(restore, mailbox);
+		out[i].first_recent = mailbox->first_recent;
+	}
+	return 0;
 }
 
 static int target_create(struct copier *copier, const struct store_saved_mailbox *saved)
@@ -253,7 +286,7 @@ static int target_create(struct copier *copier, const struct store_saved_mailbox
 	struct mail_submit create = { .command = MAIL_MAILBOX_CREATE,
 				      .account = copier->account,
 				      .name = saved->name,
-				      .uses = mailbox_uses(copier, saved) };
+				      .uses = mailbox_uses(copier->saved, copier->claims, saved) };
 	int ret = restore_submit(copier->restore, &create);
 
 	copier->target = (struct store_mailbox){ .id = create.mailbox, .uidnext = 1 };
@@ -317,8 +350,10 @@ static int copier_run(struct copier *copier)
 		ret = mailbox_note(&(struct store_mailbox){ .name = "INBOX" }, &copier->mailboxes);
 	else
 		ret = admin_list(copier->mail, &list);
-	if (!ret && copier->may_keep_uids)
-		ret = claims_load(copier);
+	if (!ret && copier->may_keep_uids) {
+		copier->claims = claims_new(saved);
+		ret = copier->claims ? 0 : -ENOMEM;
+	}
 	if (!ret)
 		ret = restore_match(restore, saved, copier->account, (const void *)copier->mailboxes.data,
 				    copier->mailboxes.len / sizeof(struct store_mailbox), copier->matches);

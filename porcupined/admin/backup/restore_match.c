@@ -18,6 +18,7 @@ struct candidate {
 	const char *uidl;
 	const uint8_t *digest; /* NULL: not read yet */
 	int error;             /* of that read: -ENOENT or -EBADMSG */
+	size_t n_taken;        /* of the first among equal ones: those that this pass has taken */
 	bool taken;
 };
 
@@ -25,7 +26,8 @@ struct matcher {
 	struct restore *restore;
 	const struct store_account *account;
 	struct keel_arena arena;
-	struct keel_buffer candidates; /* by date and size */
+	struct keel_buffer candidates; /* in this pass's order */
+	int (*compare)(const struct candidate *a, const struct candidate *b);
 };
 
 static void matcher_exit(struct matcher *matcher)
@@ -65,38 +67,92 @@ static int matcher_load(struct matcher *matcher, const struct store_id *mailbox)
 	return ret;
 }
 
-static int message_compare(const void *a, const void *b)
-{
-	const struct store_message *x = a, *y = b;
+/* ---- orders: each pass sorts the candidates by what it compares, since thousands can have one date and size ---- */
 
-	if (x->date != y->date)
-		return x->date < y->date ? -1 : 1;
-	return (x->size > y->size) - (x->size < y->size);
+static int size_compare(const struct candidate *a, const struct candidate *b)
+{
+	if (a->message.date != b->message.date)
+		return a->message.date < b->message.date ? -1 : 1;
+	return (a->message.size > b->message.size) - (a->message.size < b->message.size);
+}
+
+static int uidl_compare(const struct candidate *a, const struct candidate *b)
+{
+	const int order = size_compare(a, b);
+
+	return order ? order : strcmp(a->uidl, b->uidl);
+}
+
+static int body_compare(const struct candidate *a, const struct candidate *b)
+{
+	const int order = size_compare(a, b);
+
+	return order ? order : restore_id_compare(&a->message.body, &b->message.body);
+}
+
+static int digest_compare(const struct candidate *a, const struct candidate *b)
+{
+	const int order = size_compare(a, b);
+
+	return order ? order : memcmp(a->digest, b->digest, STORE_SAVED_DIGEST_SIZE);
 }
 
 /* A damaged message comes before its replacement. */
-static int candidate_order(const void *a, const void *b)
+static int candidate_order(const void *a, const void *b, void *arg)
 {
-	const struct store_message *x = a, *y = b;
-	const int order = message_compare(x, y);
+	const struct matcher *matcher = arg;
+	const struct candidate *x = a, *y = b;
+	const int order = matcher->compare(x, y);
 
-	return order ? order : (x->lsn > y->lsn) - (x->lsn < y->lsn);
+	return order ? order : (x->message.lsn > y->message.lsn) - (x->message.lsn < y->message.lsn);
 }
 
-/* Sets *n to the number of the candidates with the message's date and size, and returns the first. */
-static struct candidate *matcher_find(const struct matcher *matcher, const struct store_message *message, size_t *n)
+static struct candidate *matcher_candidates(const struct matcher *matcher, size_t *n)
 {
-	struct candidate *all = (void *)matcher->candidates.data;
-	const size_t count = matcher->candidates.len / sizeof(*all);
-	struct candidate *first = bsearch(message, all, count, sizeof(*all), message_compare);
-
-	while (first && first > all && !message_compare(message, first - 1))
-		first--;
-	*n = 0;
-	while (first && first + *n < all + count && !message_compare(message, first + *n))
-		++*n;
-	return first;
+	*n = matcher->candidates.len / sizeof(struct candidate);
+	return (void *)matcher->candidates.data;
 }
+
+/* Drops the candidates that are taken, and sorts the others. */
+static void matcher_sort(struct matcher *matcher, int (*compare)(const struct candidate *a, const struct candidate *b))
+{
+	size_t n, left = 0;
+	struct candidate *all = matcher_candidates(matcher, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		all[i].n_taken = 0;
+		if (!all[i].taken)
+			all[left++] = all[i];
+	}
+	matcher->candidates.len = left * sizeof(*all);
+	matcher->compare = compare;
+	qsort_r(all, left, sizeof(*all), candidate_order, matcher);
+}
+
+/* Returns the first candidate that equals the key and that no call in this pass has returned, or NULL. */
+static struct candidate *matcher_next(const struct matcher *matcher, const struct candidate *key)
+{
+	size_t n, first = 0, next;
+	struct candidate *all = matcher_candidates(matcher, &n);
+
+	for (size_t end = n; first < end;) {
+		const size_t middle = first + (end - first) / 2;
+
+		if (matcher->compare(&all[middle], key) < 0)
+			first = middle + 1;
+		else
+			end = middle;
+	}
+	if (first == n || matcher->compare(&all[first], key))
+		return NULL;
+	next = first + all[first].n_taken;
+	if (next == n || matcher->compare(&all[next], key))
+		return NULL;
+	all[first].n_taken++;
+	return &all[next];
+}
+
+/* ---- passes ---- */
 
 static int read_digest(struct mail_read *read, uint8_t *digest)
 {
@@ -153,50 +209,85 @@ static int candidate_take(struct matcher *matcher, struct candidate *candidate, 
 	return ret;
 }
 
+static bool match_is_open(const struct restore_match *match)
+{
+	return !match->present && !match->damaged.lsn;
+}
+
 /* An interrupted restore may have left both the damaged message and its replacement, with one UIDL. */
 static int matcher_take_uidl(struct matcher *matcher, const struct store_saved_message *message,
 			     struct restore_match *match)
 {
-	size_t n;
-	struct candidate *candidates = matcher_find(matcher, &message->entry, &n);
+	const struct candidate key = { .message = message->entry, .uidl = message->uidl };
+	struct candidate *candidate;
 	int ret = 0;
 
-	for (size_t i = 0; !ret && !match->present && i < n; i++)
-		if (!candidates[i].taken && !strcmp(candidates[i].uidl, message->uidl))
-			ret = candidate_take(matcher, &candidates[i], match);
+	while (!ret && !match->present && (candidate = matcher_next(matcher, &key)))
+		ret = candidate_take(matcher, candidate, match);
 	return ret;
 }
 
-static int candidate_compare(struct matcher *matcher, struct candidate *candidate,
-			     const struct store_saved_message *message, struct restore_match *match)
+static int matcher_take_body(struct matcher *matcher, const struct store_saved_message *message,
+			     struct restore_match *match)
 {
-	uint8_t digest[STORE_SAVED_DIGEST_SIZE];
-	int ret;
+	const struct candidate key = { .message = message->entry };
+	struct candidate *candidate;
+	int ret = 0;
 
-	if (!memcmp(&candidate->message.body, &message->entry.body, sizeof(message->entry.body)))
-		return candidate_take(matcher, candidate, match);
-	ret = store_saved_digest(matcher->restore->saved, &message->body, digest);
-	if (ret == -EBADMSG) /* reported when its bytes are read */
-		return 0;
-	if (!ret)
+	while (!ret && match_is_open(match) && (candidate = matcher_next(matcher, &key)))
+		ret = candidate_take(matcher, candidate, match);
+	return ret;
+}
+
+/* Reads the candidates that have the message's date and size. */
+static int matcher_read_alike(struct matcher *matcher, const struct store_saved_message *message,
+			      struct restore_match *match)
+{
+	const struct candidate key = { .message = message->entry };
+	struct candidate *candidate;
+	int ret = 0;
+
+	while (!ret && match_is_open(match) && (candidate = matcher_next(matcher, &key)))
 		ret = candidate_read(matcher, candidate);
-	if (!ret && !candidate->error && !memcmp(digest, candidate->digest, sizeof(digest)))
-		candidate->taken = match->present = true;
 	return ret;
 }
 
 static int matcher_take_bytes(struct matcher *matcher, const struct store_saved_message *message,
 			      struct restore_match *match)
 {
-	size_t n;
-	struct candidate *candidates = matcher_find(matcher, &message->entry, &n);
-	int ret = restore_progress(matcher->restore);
+	uint8_t digest[STORE_SAVED_DIGEST_SIZE];
+	int ret;
 
-	for (size_t i = 0; !ret && !match->present && !match->damaged.lsn && i < n; i++)
-		if (!candidates[i].taken)
-			ret = candidate_compare(matcher, &candidates[i], message, match);
-	return ret;
+	if (!match_is_open(match))
+		return 0;
+	ret = restore_progress(matcher->restore);
+	if (!ret)
+		ret = store_saved_digest(matcher->restore->saved, &message->body, digest);
+	if (ret) /* damage is reported when the bytes are read */
+		return ret == -EBADMSG ? 0 : ret;
+	match->present = matcher_next(matcher, &(struct candidate){ .message = message->entry, .digest = digest });
+	return 0;
 }
+
+static void matcher_drop_unread(struct matcher *matcher)
+{
+	size_t n;
+	struct candidate *all = matcher_candidates(matcher, &n);
+
+	for (size_t i = 0; i < n; i++)
+		all[i].taken |= !all[i].digest || all[i].error;
+}
+
+static const struct pass {
+	int (*compare)(const struct candidate *a, const struct candidate *b);
+	int (*run)(struct matcher *matcher, const struct store_saved_message *message, struct restore_match *match);
+	bool needs_digests;
+} passes[] = {
+	{ .compare = uidl_compare, .run = matcher_take_uidl },
+	{ .compare = body_compare, .run = matcher_take_body },
+	{ .compare = size_compare, .run = matcher_read_alike },
+	{ .compare = digest_compare, .run = matcher_take_bytes, .needs_digests = true },
+};
 
 int restore_match(struct restore *restore, const struct store_saved_account *saved, const struct store_account *account,
 		  const struct store_mailbox *mailboxes, size_t n, struct restore_match *matches)
@@ -207,13 +298,12 @@ int restore_match(struct restore *restore, const struct store_saved_account *sav
 	for (size_t i = 0; !ret && i < n; i++)
 		if (mailboxes[i].usage.messages)
 			ret = matcher_load(&matcher, &mailboxes[i].id);
-	if (ret || !matcher.candidates.len)
-		return ret;
-	qsort(matcher.candidates.data, matcher.candidates.len / sizeof(struct candidate), sizeof(struct candidate),
-	      candidate_order);
-	for (size_t i = 0; !ret && i < saved->n_messages; i++)
-		ret = matcher_take_uidl(&matcher, &saved->messages[i], &matches[i]);
-	for (size_t i = 0; !ret && i < saved->n_messages; i++)
-		ret = matcher_take_bytes(&matcher, &saved->messages[i], &matches[i]);
+	for (const struct pass *pass = passes; matcher.candidates.len && pass < passes + KEEL_COUNT(passes); pass++) {
+		if (pass->needs_digests)
+			matcher_drop_unread(&matcher);
+		matcher_sort(&matcher, pass->compare);
+		for (size_t i = 0; !ret && matcher.candidates.len && i < saved->n_messages; i++)
+			ret = pass->run(&matcher, &saved->messages[i], &matches[i]);
+	}
 	return ret;
 }

@@ -6,7 +6,6 @@
 #include "porcupined/admin/domain/domain_end.h"
 #include "porcupined/admin/person/person.h"
 #include "porcupined/mail/value/address.h"
-#include "porcupined/mail/value/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
 struct search {
@@ -118,21 +117,6 @@ bool restore_address_is_kept(struct restore *restore, const char *address)
 	return successor_decide(address, to, restore) == REFERENCE_IGNORED;
 }
 
-int restore_account_is_stranger(const struct restore *restore, const struct store_account *saved,
-				const struct store_account *account, bool was_restored)
-{
-	const char *saved_id = directory_account_id(saved), *id = directory_account_id(account);
-
-	if (account_is_same(saved, account))
-		return 0;
-	if (saved_id && id)
-		return strcmp(saved_id, id) != 0;
-	/* A restored account has a new ID, but the time of creation of its original. */
-	if (was_restored && saved->created == account->created)
-		return 0;
-	return address_is_used(restore->admin->mail, saved->address, NULL);
-}
-
 static void references_report(struct restore *restore, const struct references *references)
 {
 	json_auto_t *rows = references_publish(references);
@@ -171,11 +155,10 @@ int restore_targets_adapt(struct restore *restore, const char *alias, json_t *ta
 	return ret;
 }
 
-int restore_references_return(struct restore *restore, const struct store_saved_account *saved,
-			      const struct store_account *account)
+int restore_references_return(struct restore *restore, const struct store_account *account)
 {
 	json_auto_t *rows = json_array();
-	const int ret = references_return(restore->admin, &saved->account.id, account, rows);
+	const int ret = references_return(restore->admin, account, rows);
 	json_t *row;
 	size_t i;
 

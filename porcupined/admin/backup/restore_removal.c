@@ -4,6 +4,7 @@
 #include "porcupined/admin/domain/domain_end.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/admin/undelete/undelete.h"
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/address.h"
@@ -84,20 +85,22 @@ static void domain_note_kept(struct restore *restore)
 			     query.domain);
 }
 
-void restore_note_kept(struct restore *restore, const struct store_account *saved)
+void restore_note_kept(struct restore *restore, const struct store_saved_account *saved)
 {
 	const char *first = restore->selection.dry_run ? "" : "porcupinectl user remove --purge once, then ";
+	char person[ACCOUNT_REF_SIZE], kept_person[ACCOUNT_REF_SIZE];
 	struct store_account kept;
 
 	if (!saved) {
 		domain_note_kept(restore);
 		return;
 	}
-	if (undelete_account_find(restore->admin->mail, saved->address, &kept, &(struct kept_term){ 0 }))
+	if (undelete_account_find(restore->admin->mail, saved->account.address, &kept, &(struct kept_term){ 0 }))
 		return;
-	if (account_is_same(&kept, saved))
+	restore_person_of(saved, person);
+	if (!person_of(restore->admin->mail, &kept, kept_person) && !strcmp(kept_person, person))
 		restore_note(restore,
 			     "%s: the removed account is still kept, with the mail that came after the backup; to have "
 			     "that one instead, run %sporcupinectl undelete",
-			     saved->address, first);
+			     saved->account.address, first);
 }

@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * A restored account and its mailboxes have new ids, but shares name the old ones. Owner and user may be restored in
- * either order: the first leaves its successor in the queue's account, and the second connects the two.
+ * either order: the second finds the first by its person, and connects the two.
  */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "porcupined/admin/backup/restore.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/share/share.h"
 #include "porcupined/mail/value/account_ref.h"
 #include "tools/lib/keel/cleanup.h"
-
-#define SUCCESSOR_KEY RESTORE_KEY_PREFIX "successor/"
 
 struct sharer {
 	struct restore *restore;
 	struct mail *mail;
 	const struct store_saved_account *saved;
 	const struct store_account *account;
-	struct store_account site;
+	bool is_known;
 	struct keel_buffer mailboxes; /* struct store_mailbox, of account */
 };
 
@@ -29,62 +27,22 @@ static bool key_begins(const char *key, const char *prefix)
 	return !strncmp(key, prefix, strlen(prefix));
 }
 
-bool restore_key_is_share(const char *key)
+static bool key_is_share(const char *key)
 {
 	return key_begins(key, SHARE_KEY) || key_begins(key, SHARE_INDEX_KEY);
 }
 
-/* ---- successors ---- */
-
-static void successor_key_format(const struct store_id *id, char out[STORE_PROPERTY_KEY_MAX])
-{
-	admin_id_text(id, stpcpy(out, SUCCESSOR_KEY));
-}
-
-/* Finds the account that was last restored from the party's, and may be gone again. -ENOENT: none was. */
-static int successor_read(const struct sharer *sharer, const struct share_party *party, struct share_party *out)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
-	struct store_account successor = { 0 };
-	char key[STORE_PROPERTY_KEY_MAX];
-	int ret;
-
-	successor_key_format(&party->id, key);
-	ret = restore_property_read(sharer->restore, &sharer->site, key, &value);
-	if (ret)
-		return ret;
-	if (!keel_buffer_text(&value))
-		return -ENOMEM;
-	if (!account_ref_parse(keel_buffer_text(&value), &successor))
-		return -ENOENT;
-	memcpy(successor.address, party->address, sizeof(successor.address));
-	*out = share_party_of(&successor);
-	return 0;
-}
-
-static int successor_record(const struct sharer *sharer)
-{
-	char key[STORE_PROPERTY_KEY_MAX], ref[ACCOUNT_REF_SIZE];
-	const struct store_property_edit edit = { { key, ref, ACCOUNT_REF_SIZE - 1 } };
-	struct mail_submit update = {
-		.command = MAIL_UPDATE, .account = &sharer->site, .properties = &edit, .n_properties = 1
-	};
-
-	successor_key_format(&sharer->saved->account.id, key);
-	account_ref_format(sharer->account, ref);
-	return admin_submit(sharer->mail, &update);
-}
-
-/* Finds the backup's account, or its successor. -ENOENT: neither exists. */
+/* Finds the account of the party's person, which may be a removed one. -ENOENT: there is none. */
 static int party_follow(const struct sharer *sharer, const struct share_party *party, struct store_account *out)
 {
-	struct share_party successor;
-	int ret = share_party_account(sharer->mail, party, out);
+	char ref[ACCOUNT_REF_SIZE];
+	int ret;
 
-	if (ret != -ENOENT)
-		return ret;
-	ret = successor_read(sharer, party, &successor);
-	return ret ? ret : share_party_account(sharer->mail, &successor, out);
+	account_ref_format(&(struct store_account){ .id = party->id, .bucket = party->bucket }, ref);
+	ret = restore_person_locate(sharer->restore, ref, out);
+	if (!ret && !*out->address)
+		memcpy(out->address, party->address, sizeof(out->address));
+	return ret;
 }
 
 /* ---- as an owner ---- */
@@ -142,6 +100,9 @@ static int share_restore(const struct sharer *sharer, struct share *share)
 		return ret <= 0 ? ret : share_change(sharer->mail, sharer->account, &change);
 	}
 	ret = party_follow(sharer, &share->party, &user);
+	/* A removed account may have shared with its own restored copy. */
+	if (!ret && account_is_same(&user, sharer->account))
+		return 0;
 	if (ret == -ENOENT)
 		return share_store_dormant(sharer->mail, sharer->account, share);
 	if (ret)
@@ -152,38 +113,62 @@ static int share_restore(const struct sharer *sharer, struct share *share)
 
 /* ---- as a user ---- */
 
-/* earlier: the account of a previous restore, or NULL. */
-static int owner_reconnect(const struct sharer *sharer, const struct share_party *party,
-			   const struct share_party *earlier)
+static int share_collect(const struct store_property *property, void *rows)
 {
-	const struct share_party original = share_party_of(&sharer->saved->account);
+	struct share share;
+
+	if (!share_parse(property, &share) || share.party.group)
+		return 0;
+	return keel_buffer_append(rows, &share, sizeof(share));
+}
+
+/* Whether the party is an earlier account of the restored one's person: 1, 0 or -errno. */
+static int party_is_former(const struct sharer *sharer, const struct share_party *party)
+{
+	if (!restore_id_compare(&party->id, &sharer->saved->account.id))
+		return 1;
+	if (!sharer->is_known || !restore_id_compare(&party->id, &sharer->account->id))
+		return 0;
+	return person_has_id(sharer->mail, sharer->account, &party->id);
+}
+
+static int owner_reconnect(const struct sharer *sharer, const struct share_party *party)
+{
+	KEEL_CLEANUP(shares_free) struct shares shares = { 0 };
 	const struct share_party restored = share_party_of(sharer->account);
 	struct store_account owner;
+	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
+				  .account = &owner,
+				  .key = SHARE_KEY,
+				  .each_property = share_collect,
+				  .arg = &shares.rows };
 	int ret = party_follow(sharer, party, &owner);
+	const struct share *rows;
+	size_t n;
 
+	if (!ret)
+		ret = admin_list(sharer->mail, &list);
 	if (ret)
 		return ret == -ENOENT ? 0 : ret;
-	ret = shares_pass_on(sharer->mail, &owner, &original, &restored);
-	if (!ret && earlier)
-		ret = shares_pass_on(sharer->mail, &owner, earlier, &restored);
+	rows = shares_get(&shares, &n);
+	for (size_t i = 0; !ret && i < n; i++) {
+		ret = party_is_former(sharer, &rows[i].party);
+		if (ret > 0)
+			ret = shares_pass_on(sharer->mail, &owner, &rows[i].party, &restored);
+	}
 	return ret;
 }
 
 static int sharer_run(struct sharer *sharer)
 {
-	const struct share_party original = share_party_of(&sharer->saved->account);
 	struct mail_list list = { .kind = MAIL_LIST_MAILBOXES,
 				  .account = sharer->account,
 				  .each_mailbox = mailbox_take,
 				  .arg = &sharer->mailboxes };
-	struct share_party earlier, owner;
-	int ret = successor_read(sharer, &original, &earlier);
-	const bool repeated = !ret;
+	struct share_party owner;
+	int ret = admin_list(sharer->mail, &list);
 	bool gives = false;
 
-	if (ret && ret != -ENOENT)
-		return ret;
-	ret = admin_list(sharer->mail, &list);
 	for (size_t i = 0; !ret && i < sharer->saved->n_properties; i++) {
 		const struct store_property *property = &sharer->saved->properties[i];
 		struct share share;
@@ -192,35 +177,32 @@ static int sharer_run(struct sharer *sharer)
 			gives = true;
 			ret = share_restore(sharer, &share);
 		} else if (share_index_parse(property, &owner)) {
-			ret = owner_reconnect(sharer, &owner, repeated ? &earlier : NULL);
+			ret = owner_reconnect(sharer, &owner);
 		}
 	}
 	if (!ret && gives && sharer->restore->address)
 		restore_note(sharer->restore,
 			     "%s has the backup's shares, also any removed since: see porcupinectl share list",
 			     sharer->account->address);
-	return ret ? ret : successor_record(sharer);
+	return ret;
 }
 
 int restore_shares(struct restore *restore, const struct store_saved_account *saved,
-		   const struct store_account *account)
+		   const struct store_account *account, bool is_known)
 {
-	struct sharer sharer = { restore, restore->admin->mail, saved, account };
+	struct sharer sharer = { .restore = restore,
+				 .mail = restore->admin->mail,
+				 .saved = saved,
+				 .account = account,
+				 .is_known = is_known };
 	bool shares = false;
 	int ret;
 
 	for (size_t i = 0; i < saved->n_properties; i++)
-		shares |= restore_key_is_share(saved->properties[i].key);
+		shares |= key_is_share(saved->properties[i].key);
 	if (!shares)
 		return 0;
-	ret = admin_account_find(sharer.mail, QUEUE_ADDRESS, &sharer.site);
-	if (ret == -ENOENT) {
-		restore_note(restore, "%s: its shares are not restored, because no node has run on this store",
-			     account->address);
-		return 0;
-	}
-	if (!ret)
-		ret = sharer_run(&sharer);
+	ret = sharer_run(&sharer);
 	keel_buffer_free(&sharer.mailboxes);
 	return ret;
 }

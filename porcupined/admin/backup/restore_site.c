@@ -7,15 +7,10 @@
 #include <sys/random.h>
 
 #include "porcupined/admin/backup/restore.h"
-#include "porcupined/admin/change_log_state.h"
-#include "porcupined/admin/domain/domain_end.h"
-#include "porcupined/admin/person/reference_setting.h"
-#include "porcupined/admin/role/role.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/filter/dkim/ring.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/value/address.h"
-#include "porcupined/mail/value/senders.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
@@ -178,7 +173,9 @@ struct site {
 	struct restore *restore;
 	struct store_account account; /* QUEUE_ADDRESS on this node */
 	struct store_id saved;        /* its id in the backup; zero if that has none */
-	uint64_t left_out;            /* queue entries */
+	char origin_key[STORE_PROPERTY_KEY_MAX];
+	bool is_new;
+	uint64_t left_out; /* queue entries */
 };
 
 static int site_secret_restore(struct site *site, const struct store_account *saved)
@@ -282,7 +279,7 @@ static bool queue_was_discarded(const struct site *site, const struct store_save
 /* The backup's own store has sent a queue since, or still has it, unless it has lost changes. */
 static bool site_wants_queue(const struct site *site, const struct store_saved_account *queue)
 {
-	return site->restore->lost || site_is_another(site) || queue_was_discarded(site, queue);
+	return site->restore->lost || site->is_new || queue_was_discarded(site, queue);
 }
 
 static int cursor_read(const struct site *site, const char *key, uint64_t *lsn)
@@ -348,99 +345,47 @@ static int queue_restore(const struct store_saved_account *queue, void *arg)
 	return ret;
 }
 
-static int site_update(const struct site *site, const struct store_property_edit *edits, size_t n)
+/*
+ * Once the site has all of a backup, it is that backup's site: what it lacks of it, or of an older one, has been sent or
+ * removed since. Sets is_new.
+ */
+static int site_classify(struct site *site, const struct store_saved_account *saved)
 {
-	struct mail_submit update = {
-		.command = MAIL_UPDATE, .account = &site->account, .properties = edits, .n_properties = n
-	};
-
-	if (!n)
-		return 0;
-	return restore_submit(site->restore, &update);
-}
-
-/* Whether the key is that of an entry in a history that is restored: 1, 0 or -errno. */
-static int history_is_wanted(const struct restore *restore, const char *key)
-{
-	char ring[STORE_ADDRESS_MAX];
+	uint64_t restored;
 	int ret;
 
-	if (strncmp(key, CHANGE_KEY, strlen(CHANGE_KEY)) != 0)
+	site->saved = saved->account.id;
+	admin_id_text(&site->saved, stpcpy(site->origin_key, RESTORE_ORIGIN_KEY));
+	if (!site_is_another(site))
 		return 0;
-	key += strlen(CHANGE_KEY);
-	snprintf(ring, sizeof(ring), "%.*s", (int)strcspn(key, "/"), key);
-	if (!selection_has(&restore->selection, ring))
-		return 0;
-	/* A domain's history ends with its removal, since it may get another owner. */
-	ret = domain_has_ended(restore->admin, ring, restore->time, NULL);
-	return ret < 0 ? ret : !ret;
+	ret = cursor_read(site, site->origin_key, &restored);
+	site->is_new = restored < site->restore->time;
+	return ret;
 }
 
-/* Only for a new site: in the backup's own, a missing entry has expired. A key never gets another value. */
-static int site_history_restore(const struct site *site, const struct store_saved_account *saved)
+static int site_origin_record(const struct site *site)
 {
-	struct store_property_edit edits[ENTRIES_MAX];
-	size_t n = 0;
+	const uint64_t time = htole64(site->restore->time);
+	const struct store_property_edit edit = {
+		.property = { .key = site->origin_key, .value = &time, .len = sizeof(time) }
+	};
+	struct mail_submit update = {
+		.command = MAIL_UPDATE, .account = &site->account, .properties = &edit, .n_properties = 1
+	};
 
-	for (size_t i = 0; i < saved->n_properties; i++) {
-		int ret = history_is_wanted(site->restore, saved->properties[i].key);
-
-		if (ret > 0)
-			edits[n++] = (struct store_property_edit){ .property = saved->properties[i] };
-		if (n == ENTRIES_MAX) {
-			ret = site_update(site, edits, n);
-			n = 0;
-		}
-		if (ret < 0)
-			return ret;
-	}
-	return site_update(site, edits, n);
-}
-
-/* Only for a new site: in the backup's own, a missing token has been removed on purpose. */
-static int site_tokens_restore(const struct site *site, const struct store_saved_account *saved)
-{
-	for (size_t i = 0; i < saved->n_properties; i++) {
-		const struct store_property_edit edit = { saved->properties[i], STORE_IF_ABSENT };
-		int ret;
-
-		if (strncmp(edit.property.key, API_TOKEN_KEY, strlen(API_TOKEN_KEY)) != 0)
-			continue;
-		ret = site_update(site, &edit, 1);
-		if (ret && ret != -EEXIST)
-			return ret;
-		if (!ret)
-			restore_note(site->restore, "the API token %s is valid again",
-				     edit.property.key + strlen(API_TOKEN_KEY));
-	}
-	return 0;
-}
-
-static int site_property_restore(const struct site *site, const struct store_saved_account *saved, const char *key)
-{
-	for (size_t i = 0; i < saved->n_properties; i++) {
-		const struct store_property_edit edit = { saved->properties[i], STORE_IF_ABSENT };
-		int ret;
-
-		if (strcmp(edit.property.key, key) != 0)
-			continue;
-		ret = site_update(site, &edit, 1);
-		return ret == -EEXIST ? 0 : ret;
-	}
-	return 0;
+	return restore_submit(site->restore, &update);
 }
 
 static int site_domains_restore(const struct store_saved_account *saved, void *arg)
 {
 	struct site *site = arg;
-	int ret = 0;
+	int ret = site_classify(site, saved);
 
-	site->saved = saved->account.id;
 	for (size_t i = 0; !ret && i < saved->n_properties; i++)
 		ret = site_keys_restore(site, DKIM_PROPERTY, RESTORE_SECRET_DKIM, &saved->properties[i]);
-	if (ret || !site_is_another(site))
+	if (ret || !site->is_new)
 		return ret;
-	return site_history_restore(site, saved);
+	return restore_site_properties(site->restore, saved, &site->account);
 }
 
 static int site_restore(const struct store_saved_account *saved, void *arg)
@@ -455,14 +400,6 @@ static int site_restore(const struct store_saved_account *saved, void *arg)
 		site->restore->secrets = RESTORE_SECRETS_ALL;
 	for (size_t i = 0; !ret && i < saved->n_properties; i++)
 		ret = site_keys_restore(site, "acme/", RESTORE_SECRET_ACME, &saved->properties[i]);
-	if (!ret && site_is_another(site))
-		ret = site_tokens_restore(site, saved);
-	/* The setting postmaster would otherwise mean the address's next owner. */
-	if (!ret && site_is_another(site))
-		ret = site_property_restore(site, saved, REFERENCE_SETTING_KEY);
-	/* In the backup's own site, a missing entry has been removed on purpose. */
-	if (!ret && site_is_another(site))
-		ret = site_property_restore(site, saved, SITE_SENDERS_KEY);
 	return ret ? ret : queue_restore(saved, site);
 }
 
@@ -509,6 +446,9 @@ int restore_site(struct restore *restore)
 		query = (struct store_saved_query){ { first, first }, .queue = true };
 		ret = store_saved_each_account(restore->saved, &query, queue_restore, &site);
 	}
+	/* With damage, another copy of the backup may have more. */
+	if (!ret && site.is_new && !restore->messages_damaged)
+		ret = site_origin_record(&site);
 	if (site.left_out)
 		left_out_report(&site);
 	return ret;

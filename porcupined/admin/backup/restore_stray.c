@@ -6,7 +6,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/backup/restore.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/value/account_ref.h"
 #include "tools/lib/keel/arena.h"
 #include "tools/lib/keel/cleanup.h"
@@ -57,27 +57,6 @@ static int mailboxes_load(struct recipient *recipient)
 	return ret ? ret : admin_list(recipient->restore->admin->mail, &list);
 }
 
-/* Finds the account that a restore has created from the one with that id. */
-static int revived_find(const struct restore *restore, const struct store_id *id, struct store_account *out)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ref = { 0 };
-	char key[STORE_PROPERTY_KEY_MAX];
-	struct store_account keeper;
-	int ret = admin_account_find(restore->admin->mail, QUEUE_ADDRESS, &keeper);
-
-	admin_id_text(id, stpcpy(key, RESTORE_REVIVAL_KEY));
-	if (!ret)
-		ret = restore_property_read(restore, &keeper, key, &ref);
-	if (ret)
-		return ret;
-	if (!keel_buffer_text(&ref))
-		return -ENOMEM;
-	/* Releases up to 0.5.0 have recorded no reference. */
-	if (!account_ref_is_valid(keel_buffer_text(&ref)))
-		return -ENOENT;
-	return admin_account_find(restore->admin->mail, keel_buffer_text(&ref), out);
-}
-
 static void absence_report(struct restore *restore, const struct store_saved_account *saved)
 {
 	if (restore->selection.scope != SELECTION_SITE)
@@ -100,9 +79,7 @@ static int recipient_prepare(struct store_saved_account *saved, void *arg)
 	int ret;
 
 	account_ref_format(&saved->account, ref);
-	ret = admin_account_find(restore->admin->mail, ref, &recipient->account);
-	if (ret == -ENOENT)
-		ret = revived_find(restore, &saved->account.id, &recipient->account);
+	ret = person_find(restore->admin->mail, ref, &recipient->account);
 	if (ret == -ENOENT) {
 		absence_report(restore, saved);
 		return 0;

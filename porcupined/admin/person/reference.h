@@ -58,10 +58,9 @@ json_t *references_publish(const struct references *references);
 /* Records the references that end with the account, for references_return(). */
 int references_record(const struct references *references, const struct store_account *account);
 /*
- * Brings back the references that ended with the account of that id, as those of this one. Appends a row as from
+ * Brings back the references that ended with the last account of this one's person. Appends a row as from
  * references_publish() to 'rows' for each, with "restored" false if its holder has changed too much.
  */
-int references_return(const struct admin *admin, const struct store_id *id, const struct store_account *account,
-		      json_t *rows);
+int references_return(const struct admin *admin, const struct store_account *account, json_t *rows);
 
 #endif

@@ -10,15 +10,21 @@
 #include "porcupined/admin/web_record.h"
 #include "tools/lib/keel/cleanup.h"
 #include "porcupined/admin/domain/domain_end.h"
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/used_name.h"
 
-#define JOURNAL_KEY "references/" /* and the account's id */
+#define JOURNAL_KEY "references/" /* and the id of the account's person */
 #define KEY_SIZE (sizeof(JOURNAL_KEY) + 2 * sizeof(struct store_id))
 
-static const char *journal_key(const struct store_id *id, char out[KEY_SIZE])
+static int journal_key(struct mail *mail, const struct store_account *account, char out[KEY_SIZE])
 {
-	admin_id_text(id, stpcpy(out, JOURNAL_KEY));
-	return out;
+	char ref[ACCOUNT_REF_SIZE];
+	struct store_account person = { 0 };
+	const int ret = person_of(mail, account, ref);
+
+	account_ref_parse(ref, &person);
+	admin_id_text(&person.id, stpcpy(out, JOURNAL_KEY));
+	return ret;
 }
 
 /* An interrupted removal has recorded the rows that it has ended already. */
@@ -57,11 +63,13 @@ int references_record(const struct references *references, const struct store_ac
 	if (!json_object_size(rows))
 		return 0;
 	ret = admin_site_account(mail, &site);
-	return ret ? ret : web_record_update(mail, &site, journal_key(&account->id, key), journal_extend, rows);
+	if (!ret)
+		ret = journal_key(mail, account, key);
+	return ret ? ret : web_record_update(mail, &site, key, journal_extend, rows);
 }
 
 /* Returns -ENOENT if the alias's domain or address has been another's since the row was recorded. */
-static int alias_check_history(const struct admin *admin, const json_t *row, const struct store_id *id)
+static int alias_check_history(const struct admin *admin, const json_t *row, const struct store_account *account)
 {
 	const uint64_t since = (uint64_t)json_integer_value(json_object_get(row, "time"));
 	const char *alias = reference_member(row, "holder");
@@ -73,7 +81,10 @@ static int alias_check_history(const struct admin *admin, const json_t *row, con
 	ret = used_name_read(admin->mail, alias, &mark);
 	if (ret || !used_name_time(&mark) || used_name_time(&mark) < since)
 		return ret;
-	return memcmp(&mark.owner, id, sizeof(*id)) != 0 ? -ENOENT : 0;
+	ret = person_has_id(admin->mail, account, &mark.owner);
+	if (ret > 0)
+		return 0;
+	return ret ? ret : -ENOENT;
 }
 
 static bool row_is_setting(const json_t *row)
@@ -84,6 +95,22 @@ static bool row_is_setting(const json_t *row)
 static bool row_is_alias(const json_t *row)
 {
 	return !json_object_get(row, "account") && !row_is_setting(row);
+}
+
+/* A restore may have given the account that holds the reference a new ID. */
+static int row_follow_holder(struct mail *mail, json_t *row)
+{
+	char ref[ACCOUNT_REF_SIZE];
+	struct store_account holder;
+	int ret;
+
+	if (!json_object_get(row, "account"))
+		return 0;
+	ret = person_find(mail, reference_member(row, "account"), &holder);
+	if (ret)
+		return ret;
+	account_ref_format(&holder, ref);
+	return json_object_set_new(row, "account", json_string(ref)) ? -ENOMEM : 0;
 }
 
 /* 'back' has the aliases that exist again. */
@@ -110,8 +137,7 @@ static int row_return(const struct admin *admin, const json_t *row, const char *
 	return ret;
 }
 
-int references_return(const struct admin *admin, const struct store_id *id, const struct store_account *account,
-		      json_t *rows)
+int references_return(const struct admin *admin, const struct store_account *account, json_t *rows)
 {
 	json_auto_t *journal = NULL, *back = json_object();
 	struct store_account site;
@@ -121,13 +147,18 @@ int references_return(const struct admin *admin, const struct store_id *id, cons
 	int ret = admin_site_account(admin->mail, &site);
 
 	if (!ret)
-		ret = web_record_read(admin->mail, &site, journal_key(id, key), &journal);
+		ret = journal_key(admin->mail, account, key);
+	if (!ret)
+		ret = web_record_read(admin->mail, &site, key, &journal);
 	if (ret || !json_object_size(journal))
 		return ret;
 	json_object_foreach(journal, name, row) {
 		json_t *shown;
 
-		ret = row_is_alias(row) ? alias_check_history(admin, row, id) : 0;
+		if (row_is_alias(row))
+			ret = alias_check_history(admin, row, account);
+		else
+			ret = row_follow_holder(admin->mail, row);
 		if (!ret)
 			ret = row_return(admin, row, account->address, back);
 		if (ret && ret != -ENOENT)

@@ -7,6 +7,7 @@
 #include "porcupined/admin/session/session.h"
 #include "porcupined/admin/session/stamp.h"
 #include "porcupined/admin/web_record.h"
+#include "porcupined/mail/person.h"
 
 #define PASSES_MAX 8 /* of a session; tabs that open together get one each */
 #define KEY_LENGTH (KEEL_WEB_DIGEST_SIZE - 1)
@@ -48,6 +49,21 @@ static int sessions_add_pass(json_t *sessions, void *arg)
 	return json_object_set_new(passes, edit->digest, json_string(edit->key)) ? -ENOMEM : 0;
 }
 
+/* The webmail's name for the user. If a recovery has lost the site's record of the person, only the reference leads here. */
+static int login_name_find(const struct visitor *visitor, char out[ACCOUNT_REF_SIZE])
+{
+	struct store_account found;
+	int ret = person_of(visitor->node->mail, &visitor->account, out);
+
+	if (!ret)
+		ret = person_find(visitor->node->mail, out, &found);
+	if (ret && ret != -ENOENT)
+		return ret;
+	if (ret || !account_is_same(&found, &visitor->account))
+		account_ref_format(&visitor->account, out);
+	return 0;
+}
+
 VISITOR_OP(pass_issue)
 {
 	struct pass_edit edit = { .visitor = visitor, .key = arguments[0] };
@@ -58,12 +74,13 @@ VISITOR_OP(pass_issue)
 		return VISIT_NO_SESSION;
 	if (strspn(edit.key, "0123456789abcdef") != KEY_LENGTH || edit.key[KEY_LENGTH])
 		return VISIT_KEY_WRONG;
+	if (login_name_find(visitor, reference))
+		return VISIT_UNAVAILABLE;
 	keel_web_secret_generate(code);
 	pass_digest(&visitor->account, edit.key, code, edit.digest);
 	ret = sessions_update(visitor, sessions_add_pass, &edit);
 	if (ret)
 		return ret == -ENOENT ? VISIT_NO_SESSION : VISIT_UNAVAILABLE;
-	account_ref_format(&visitor->account, reference);
 	keel_buffer_printf(text, "_code=%s&_account=%s", code, reference + 1);
 	return VISIT_OK;
 }
@@ -129,20 +146,42 @@ static enum pass_verdict session_check(struct visitor *visitor, char *digest)
 	return verdict == VISIT_OK ? PASS_VALID : PASS_REFUSED;
 }
 
-enum pass_verdict pass_check(struct visitor *visitor, struct pass *pass)
+static int account_load_current(struct visitor *visitor, const char *reference)
 {
 	struct mail_account find = { .call.timeout_ms = WEB_RECORD_TIMEOUT_MS,
-				     .address = pass->reference,
+				     .address = reference,
 				     .account = &visitor->account,
 				     .current = true };
+
+	mail_account(visitor->node->mail, &find);
+	return find.call.error;
+}
+
+static int account_load(struct visitor *visitor, const char *person)
+{
+	char reference[ACCOUNT_REF_SIZE];
+	/* This look has a short timeout, for a shard that is down. */
+	int ret = account_load_current(visitor, person);
+	const struct store_id named = ret ? (struct store_id){ 0 } : visitor->account.id;
+	struct store_account found;
+
+	if (!ret || ret == -ENOENT)
+		ret = person_find(visitor->node->mail, person, &found);
+	if (ret || !memcmp(&found.id, &named, sizeof(named)))
+		return ret;
+	account_ref_format(&found, reference);
+	return account_load_current(visitor, reference);
+}
+
+enum pass_verdict pass_check(struct visitor *visitor, struct pass *pass)
+{
 	char code[KEEL_WEB_COOKIE_SIZE], key[KEEL_WEB_DIGEST_SIZE], digest[KEEL_WEB_DIGEST_SIZE];
 	json_auto_t *sessions = NULL;
 	const json_t *session;
 	int ret;
 
 	visitor->is_portal = true;
-	mail_account(visitor->node->mail, &find);
-	ret = find.call.error;
+	ret = account_load(visitor, pass->reference);
 	if (!ret)
 		ret = web_record_read(visitor->node->mail, &visitor->account, WEB_SESSIONS_KEY, &sessions);
 	if (ret)

@@ -15,7 +15,7 @@ enum pass_verdict {
 };
 
 struct pass {
-	char reference[ACCOUNT_REF_SIZE]; /* of the account */
+	char reference[ACCOUNT_REF_SIZE]; /* the account's person */
 	char text[PASS_LENGTH + 1];
 	int64_t expires; /* Unix seconds; set by a valid check */
 };

@@ -26,6 +26,7 @@ struct undeletion {
 	uint64_t ids[IDS_MAX];
 	size_t n_ids;
 	char new_address[STORE_ADDRESS_MAX]; /* for a removed account; "" if it gets its own back */
+	const char *ref;                     /* of the removed account; NULL selects the last at the address */
 	bool may_revive;
 	bool created; /* a mailbox */
 
@@ -247,7 +248,7 @@ static int account_refuse_missing(const struct undeletion *job, const char *addr
 {
 	struct mail_resolve found;
 
-	if (*job->new_address)
+	if (*job->new_address || job->ref)
 		return admin_say(error, -ENOENT, "removed account %s not found%s", address,
 				 remedy_see("user list --removed").text);
 	if (!admin_resolve(job->admin->mail, address, &found) && found.alias)
@@ -260,11 +261,16 @@ static int account_refuse_missing(const struct undeletion *job, const char *addr
 }
 
 /* The accounts of a domain's former owner do not exist for its present one. */
-static int removed_find(const struct admin *admin, const char *address, struct store_account *out,
+static int removed_find(const struct undeletion *job, const char *address, struct store_account *out,
 			struct kept_term *term)
 {
-	int ret = undelete_account_find(admin->mail, address, out, term);
+	const struct admin *admin = job->admin;
+	int ret;
 
+	if (job->ref)
+		ret = undelete_account_find_ref(admin->mail, address, job->ref, out, term);
+	else
+		ret = undelete_account_find(admin->mail, address, out, term);
 	if (!ret)
 		ret = domain_history_hides(admin, address, term->deleted);
 	return ret > 0 ? -ENOENT : ret;
@@ -279,7 +285,7 @@ static int references_restore(const struct undeletion *job, json_t *rows, struct
 	if (job->selection.dry_run || (admin->principal && admin->principal->role == ROLE_USER))
 		return 0;
 	pthread_mutex_lock(&admin_lock);
-	ret = references_return(admin, &job->account.id, &job->account, rows);
+	ret = references_return(admin, &job->account, rows);
 	pthread_mutex_unlock(&admin_lock);
 	if (!ret || !job->account_returns)
 		return 0;
@@ -292,14 +298,16 @@ static int account_open(struct undeletion *job, const char *address, struct keel
 	const struct admin *admin = job->admin;
 	const char *new_address = *job->new_address ? job->new_address : NULL;
 	struct kept_term term;
-	int ret = new_address ? -ENOENT : admin_account_find(admin->mail, address, &job->account);
+	int ret = new_address || job->ref ? -ENOENT : admin_account_find(admin->mail, address, &job->account);
 
 	if (job->n_ids && new_address)
 		return admin_say(error, -EINVAL, "\"ids\" excludes \"new_address\"");
+	if (job->n_ids && job->ref)
+		return admin_say(error, -EINVAL, "\"ids\" excludes \"ref\"");
 	if (!ret || job->n_ids || !job->may_revive)
 		return admin_account(admin, address, &job->account, error);
 	if (ret == -ENOENT)
-		ret = removed_find(admin, address, &job->account, &term);
+		ret = removed_find(job, address, &job->account, &term);
 	if (ret == -ENOENT)
 		return account_refuse_missing(job, address, error);
 	if (ret)
@@ -398,7 +406,7 @@ static int result_build(const struct undeletion *job, json_t **result)
 	if (admin->principal && admin->principal->role == ROLE_USER)
 		return 0;
 	/* The operator may mean an earlier account of the address. This look needs every shard, so it is rare. */
-	if (job->may_revive && !json_array_size(rows) && !removed_find(admin, job->account.address, &earlier, &term))
+	if (job->may_revive && !json_array_size(rows) && !removed_find(job, job->account.address, &earlier, &term))
 		return json_object_set_new(*result, "earlier_account_removed", json_integer((json_int_t)term.deleted));
 	return 0;
 }
@@ -455,6 +463,7 @@ int undelete_run(const struct admin *admin, json_t *request, bool may_revive, js
 	json_auto_t *references = json_array();
 	int ret = query_parse(&job, request, error);
 
+	job.ref = json_string_value(json_object_get(request, "ref"));
 	if (!ret && json_object_get(request, "new_address"))
 		ret = admin_new_address(request, job.new_address, error);
 	if (!ret)

@@ -18,6 +18,9 @@ int undelete_removal_commit(const struct admin *admin, struct mail_edit *edits, 
 			    struct keel_buffer *error);
 /* Finds the kept account that had the address last. -ENOENT. */
 int undelete_account_find(struct mail *mail, const char *address, struct store_account *out, struct kept_term *term);
+/* Finds the kept account that had the address, and has that reference. -ENOENT. */
+int undelete_account_find_ref(struct mail *mail, const char *address, const char *ref, struct store_account *out,
+			      struct kept_term *term);
 /* Finds the kept account that has this hidden name. -ENOENT. */
 int undelete_account_find_name(struct mail *mail, const struct store_account *named, struct store_account *out);
 /* Gives a kept account its address back, or new_address unless that is NULL. A dry run only checks that it could. */

@@ -145,6 +145,26 @@ int undelete_account_find(struct mail *mail, const char *address, struct store_a
 	return 0;
 }
 
+int undelete_account_find_ref(struct mail *mail, const char *address, const char *ref, struct store_account *out,
+			      struct kept_term *term)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
+	struct store_account wanted;
+	const int ret = account_ref_parse(ref, &wanted) ? removed_list(mail, address, &found) : -ENOENT;
+	const struct removed *rows = UNDELETE_ROWS(found, struct removed);
+
+	if (ret)
+		return ret;
+	for (size_t i = 0; i < UNDELETE_COUNT(found, struct removed); i++) {
+		if (!account_is_same(&rows[i].account, &wanted))
+			continue;
+		*out = rows[i].account;
+		*term = rows[i].term;
+		return 0;
+	}
+	return -ENOENT;
+}
+
 int undelete_account_find_name(struct mail *mail, const struct store_account *named, struct store_account *out)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer found = { 0 };
@@ -178,8 +198,10 @@ static int address_restore(const struct admin *admin, const char *old_address, s
 {
 	const char *address = edit->account.address;
 	const bool linked = admin_link_is_needed(&edit->account, address);
-	int ret = address_take(admin->mail, &edit->account, address);
+	int ret = restore_person_return(admin->mail, &edit->account);
 
+	if (!ret)
+		ret = address_take(admin->mail, &edit->account, address);
 	if (!ret)
 		ret = admin_link_drop_dangling(admin->mail, address);
 	if (ret >= 0 && linked)

@@ -4,6 +4,7 @@
 
 #include "porcupined/admin/listing.h"
 #include "porcupined/admin/person/person.h"
+#include "porcupined/mail/person.h"
 #include "porcupined/mail/value/account_ref.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/mail/value/kept.h"
@@ -112,7 +113,7 @@ static int former_insert(const struct store_property *property, void *arg)
 	return json_array_insert_new(former->sorted, i, json_string(address)) ? -ENOMEM : 0;
 }
 
-struct former_listing {
+struct row_listing {
 	const struct admin *admin;
 	json_t *rows;
 };
@@ -120,7 +121,7 @@ struct former_listing {
 /* Runs on several threads, each with another row. */
 static int former_describe(void *arg, size_t i)
 {
-	const struct former_listing *accounts = arg;
+	const struct row_listing *accounts = arg;
 	json_t *row = json_array_get(accounts->rows, i);
 	struct former_addresses former = { .principal = accounts->admin->principal,
 					   .present = json_string_value(json_object_get(row, "address")),
@@ -140,11 +141,36 @@ static int former_describe(void *arg, size_t i)
 
 static int formers_describe(const struct admin *admin, json_t *rows, struct keel_buffer *error)
 {
-	struct former_listing accounts = { admin, rows };
+	struct row_listing accounts = { admin, rows };
 	const int ret = keel_parallel_for("former", KEEL_PARALLEL_THREADS_MAX, json_array_size(rows), former_describe,
 					  &accounts);
 
 	return ret ? admin_say(error, ret, "cannot read the former addresses: %s", strerror(-ret)) : 0;
+}
+
+/* Runs on several threads, each with another row. */
+static int row_add_person(void *arg, size_t i)
+{
+	const struct row_listing *accounts = arg;
+	json_t *row = json_array_get(accounts->rows, i);
+	struct store_account account = { 0 };
+	char person[ACCOUNT_REF_SIZE];
+	int ret;
+
+	account_ref_parse(json_string_value(json_object_get(row, "ref")), &account);
+	ret = person_of(accounts->admin->mail, &account, person);
+	if (ret)
+		return ret;
+	return json_object_set_new(row, "person", json_string(person)) ? -ENOMEM : 0;
+}
+
+static int rows_add_persons(const struct admin *admin, json_t *rows, struct keel_buffer *error)
+{
+	struct row_listing accounts = { .admin = admin, .rows = rows };
+	const int ret = keel_parallel_for("persons", KEEL_PARALLEL_THREADS_MAX, json_array_size(rows), row_add_person,
+					  &accounts);
+
+	return ret ? admin_say(error, ret, "cannot read the accounts' persons: %s", strerror(-ret)) : 0;
 }
 
 ADMIN_RUN(admin_user_list)
@@ -152,10 +178,13 @@ ADMIN_RUN(admin_user_list)
 	static const struct listing_type users = { STORE_SET_USERS, "users", admin_account_describe };
 	static const struct listing_type removed = { STORE_SET_REMOVED, "removed_users", removed_describe };
 	const bool lists_removed = json_is_true(json_object_get(request, "removed"));
-	const int ret = listing_run(admin, lists_removed ? &removed : &users, request, result, error);
+	int ret = listing_run(admin, lists_removed ? &removed : &users, request, result, error);
 	json_t *row;
 	size_t i;
 
+	if (!ret && json_is_true(json_object_get(request, "persons")))
+		ret = rows_add_persons(admin, json_object_get(*result, lists_removed ? "removed_users" : "users"),
+				       error);
 	if (ret)
 		return ret;
 	json_array_foreach(json_object_get(*result, "users"), i, row)

@@ -64,6 +64,7 @@ struct store_saved_query {
 	bool queue;               /* only the part's STORE_QUEUE */
 	bool kept;                /* also the removed accounts and deleted messages that are kept */
 	bool unheld;              /* also the fragments whose shard of the backup lacks their hold */
+	int (*end)(void *arg);    /* optional: follows the last account, while all of them are still valid */
 };
 
 /* The source is copied, and its set stays borrowed. */

@@ -520,5 +520,7 @@ int store_saved_each_account(struct store_saved *saved, const struct store_saved
 		if (accounts[i].kept != &accounts[i])
 			r = each(&accounts[i], arg);
 	}
-	return r;
+	if (r || !query->end)
+		return r;
+	return query->end(arg);
 }

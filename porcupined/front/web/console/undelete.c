@@ -31,6 +31,24 @@ static const char *account_prepare(struct visit *visit, json_t *request)
 	return status == 403 ? "The account is outside your domains." : "Cannot check whether the address is free.";
 }
 
+static void references_report(struct visit *visit, const json_t *answer)
+{
+	static const struct view_column columns[] = { { .label = "Not restored in", .key = "holder" },
+						      { .label = "As", .key = "kind" },
+						      { 0 } };
+	json_auto_t *missing = json_pack("{s:[]}", "rows");
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "references"), i, row)
+		if (!json_is_true(json_object_get(row, "restored")))
+			json_array_append(json_object_get(missing, "rows"), row);
+	if (!view_holds(missing, "rows"))
+		return;
+	view_notice(visit, VIEW_WARNING, "These no longer name the account. Add it again where it is needed.");
+	view_table(visit, &(struct view_table){ "rows", columns, "" }, missing);
+}
+
 static void account_report(struct visit *visit, const json_t *answer)
 {
 	page_warn_if(visit, answer, "login", "Its passwords are valid again. Suspend it to refuse logins.");
@@ -41,18 +59,19 @@ static void account_report(struct visit *visit, const json_t *answer)
 		page_warn_if(visit, answer, "role", "It has the role {role} again, for the whole site.");
 	page_warn_if(visit, answer, "shared_by", "It has access again to: {shared_by}.");
 	losses_report(visit, answer);
+	references_report(visit, answer);
 }
 
 static const struct view_field account_fields[] = {
 	{ "address", .input = VIEW_INPUT_HIDDEN },
+	{ "ref", .input = VIEW_INPUT_HIDDEN, .optional = true },
 	{ "new_address", "New address", VIEW_INPUT_ADDRESS, "Needed if the old one is in use again.",
 	  .optional = true },
 	{ 0 },
 };
 
 static const struct view_form removed_forms[] = {
-	{ "restore", "Restore", "undelete", "Restore {address}",
-	  "The account returns with its mail and its passwords. Of several with this address, the latest returns.",
+	{ "restore", "Restore", "undelete", "Restore {address}", "The account returns with its mail and its passwords.",
 	  account_fields, .prepare = account_prepare, .report = account_report, .done = "Restored {address}.",
 	  .next = ACCOUNT_HREF, .per_row = true },
 	{ 0 },
