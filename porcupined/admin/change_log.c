@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "porcupined/admin/change_log_state.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/node/command/parameter.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/mail/cluster_clock.h"
@@ -50,18 +51,12 @@ static int ring_update(struct mail *mail, const struct store_account *holder, co
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer edits = { 0 };
 	json_auto_t *keys = json_array();
 	char prefix[STORE_PROPERTY_KEY_MAX];
-	struct mail_list list = { briefly,
-				  MAIL_LIST_KEYS,
-				  holder,
-				  .key = change_ring_prefix(ring, prefix),
-				  .each_property = key_judge,
-				  .arg = pruning };
-	struct mail_submit update = { briefly, MAIL_UPDATE, holder };
+	const struct properties own = { .mail = mail, .account = holder, .timeout_ms = briefly.timeout_ms };
 	struct store_property_edit edit;
 	int ret;
 
 	pruning->keys = keys;
-	ret = admin_list(mail, &list);
+	ret = property_list_keys(own, change_ring_prefix(ring, prefix), key_judge, pruning);
 	for (size_t i = 0; i < json_array_size(keys); i++) {
 		edit = (struct store_property_edit){ { json_string_value(json_array_get(keys, i)), "" },
 						     .remove = true };
@@ -73,9 +68,7 @@ static int ring_update(struct mail *mail, const struct store_account *holder, co
 	}
 	if (ret || edits.failed || !edits.len)
 		return ret ? ret : edits.failed;
-	update.properties = (const void *)edits.data;
-	update.n_properties = edits.len / sizeof(edit);
-	return admin_submit(mail, &update);
+	return property_edit(own, (const void *)edits.data, edits.len / sizeof(edit));
 }
 
 /* The site's entries have no expiry: they would displace other properties of the queue's account that have one. */

@@ -8,7 +8,7 @@
 #include "porcupined/jobs/sweep.h"
 #include "porcupined/mail/cluster_clock.h"
 #include "porcupined/mail/kept.h"
-#include "porcupined/mail/queue/queue.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/message/use.h"
 #include "porcupined/node/metrics.h"
 #include "porcupined/node/trace/event.h"
@@ -149,46 +149,22 @@ static bool survey_choose(struct survey *survey)
 	return rivals;
 }
 
-static int survey_read_marks(struct survey *survey)
+static struct properties survey_properties(const struct survey *survey)
 {
-	const int ret = survey_list(survey, (struct mail_list){ .kind = MAIL_LIST_PROPERTY,
-								.key = MARKS_KEY,
-								.each_property = marks_take });
-
-	return ret == -ENOENT ? 0 : ret;
-}
-
-static int value_take(const struct store_property *property, void *value)
-{
-	return keel_buffer_append(value, property->value, property->len);
-}
-
-/* An absent property is no error. */
-static int survey_read_value(const struct survey *survey, const struct store_account *account, const char *key,
-			     struct keel_buffer *value)
-{
-	struct mail_list list = {
-		.kind = MAIL_LIST_PROPERTY, .account = account, .key = key, .each_property = value_take, .arg = value
-	};
-
-	list.call.synced = survey->synced && account == survey->visit->account;
-	mail_list(survey->visit->node->mail, &list);
-	return list.call.error == -ENOENT ? 0 : list.call.error;
+	return (struct properties){ .mail = survey->visit->node->mail,
+				    .account = survey->visit->account,
+				    .synced = survey->synced };
 }
 
 static int survey_convert_marks(struct survey *survey)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer old = { 0 }, count = { 0 };
-	struct store_account queue;
-	struct mail_account lookup = { .address = QUEUE_ADDRESS, .account = &queue };
 	struct keel_cursor cursor;
-	int ret = survey_read_value(survey, survey->visit->account, OLD_MARKS_KEY, &old);
+	int ret = property_read(survey_properties(survey), OLD_MARKS_KEY, &old, NULL);
 
 	if (ret || !old.len)
 		return ret;
-	if (mail_account(survey->visit->node->mail, &lookup) != MAIL_DONE)
-		return lookup.call.error;
-	ret = survey_read_value(survey, &queue, OLD_CLOCK_KEY, &count);
+	ret = property_read(properties_of_site(survey->visit->node->mail), OLD_CLOCK_KEY, &count, NULL);
 	if (ret)
 		return ret;
 	keel_cursor_init(&cursor, count.data, count.len);
@@ -205,7 +181,7 @@ static int survey_read(struct survey *survey)
 		survey_choose(survey);
 	}
 	if (!ret)
-		ret = survey_read_marks(survey);
+		ret = property_visit(survey_properties(survey), MARKS_KEY, marks_take, survey);
 	/* The second that has begun must not count. */
 	survey->time = (struct retention_time){ cluster_clock_read(), cluster_clock_latest() + 1 };
 	if (ret || survey->marks_lsn)
@@ -306,11 +282,7 @@ static int survey_commit(const struct survey *survey)
 		  .remove = is_empty },
 		{ { OLD_MARKS_KEY }, .remove = true },
 	};
-	struct mail_submit update = { .command = MAIL_UPDATE,
-				      .account = survey->visit->account,
-				      .properties = edits,
-				      .n_properties = is_empty ? 2 : 1 };
-	const int ret = mail_submit(survey->visit->node->mail, &update) == MAIL_DONE ? 0 : update.call.error;
+	const int ret = property_edit(survey_properties(survey), edits, is_empty ? 2 : 1);
 
 	/* Another node has done the same, or the account is gone. */
 	return ret == -ESTALE || ret == -EEXIST || ret == -ENOENT ? 0 : ret;
@@ -354,7 +326,8 @@ static int retention_visit(const struct sweep_visit *visit)
 static int marks_drop(const struct sweep_visit *visit)
 {
 	KEEL_CLEANUP(survey_exit) struct survey glance = { visit, .synced = true };
-	const int ret = visit->usage.messages ? survey_read_marks(&glance) : 0;
+	const int ret =
+		visit->usage.messages ? property_visit(survey_properties(&glance), MARKS_KEY, marks_take, &glance) : 0;
 
 	return ret || !glance.marks_lsn ? ret : survey_commit(&glance);
 }

@@ -8,6 +8,7 @@
 #include "porcupined/admin/role/role.h"
 #include "porcupined/admin/verb.h"
 #include "porcupined/filter/sieve/survey.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/script/routing.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -140,12 +141,8 @@ static int script_examine(const struct store_property *property, void *names)
 static int scripts_check(const struct review *review)
 {
 	json_auto_t *names = json_array();
-	struct mail_list list = { .kind = MAIL_LIST_PROPERTIES,
-				  .account = review->account,
-				  .key = SCRIPT_KEY_PREFIX,
-				  .each_property = script_examine,
-				  .arg = names };
-	const int ret = admin_list(review->admin->mail, &list);
+	const int ret = property_list(properties_of(review->admin->mail, review->account), SCRIPT_KEY_PREFIX,
+				      script_examine, names);
 
 	secure_names_add(review->rows, "stored-scripts",
 			 "These scripts still have rules that send mail to others: ", names,

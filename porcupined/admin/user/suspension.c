@@ -8,6 +8,7 @@
 #include "porcupined/admin/queue/queue_change.h"
 #include "porcupined/admin/web_record.h"
 #include "porcupined/mail/alias.h"
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/script/script.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "porcupined/mail/value/standing.h"
@@ -24,10 +25,7 @@ static int filters_remove(struct mail *mail, const struct store_account *account
 	for (enum preset_kind kind = 0; kind < PRESET_KINDS; kind++)
 		edits[kind] = (struct store_property_edit){ { preset_keys[kind], "" }, .remove = true };
 	edits[PRESET_KINDS] = (struct store_property_edit){ { SCRIPT_KEY_ACTIVE, "" }, .remove = true };
-	return admin_submit(mail, &(struct mail_submit){ .command = MAIL_UPDATE,
-							 .account = account,
-							 .properties = edits,
-							 .n_properties = KEEL_COUNT(edits) });
+	return property_edit(properties_of(mail, account), edits, KEEL_COUNT(edits));
 }
 
 int admin_suspension_clear(const struct admin *admin, struct store_account *account)
