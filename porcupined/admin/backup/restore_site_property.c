@@ -47,11 +47,6 @@ static int copier_flush(struct copier *copier)
 	return 0;
 }
 
-static bool key_begins(const char *key, const char *prefix)
-{
-	return !strncmp(key, prefix, strlen(prefix));
-}
-
 /* A domain's history ends with its removal, since it may get another owner. Returns 1, 0 or -errno. */
 static int history_is_wanted(const struct restore *restore, const char *name)
 {
@@ -81,11 +76,6 @@ static int key_is_wanted(const struct restore *restore, const struct property_ki
 	case PROPERTY_KIND_DKIM: /* these also return to the backup's own site */
 	case PROPERTY_KIND_ACME:
 		return 0;
-	/* An old ID leads to the backup's account, and that one's to its copy. So older backups still find their persons. */
-	case PROPERTY_KIND_PERSON_INDEX:
-		return is_site;
-	case PROPERTY_KIND_SITE_RESTORE:
-		return is_site && (key_begins(key, PERSON_REVIVED_KEY) || key_begins(key, RESTORE_ORIGIN_KEY));
 	default:
 		return is_site && kind->restore != PROPERTY_RESTORE_DROP;
 	}

@@ -105,7 +105,8 @@ enum property_naming {
 	X(RETENTION_MARKS, ACCOUNT, "retention/marks", COPY) \
 	X(IMPORT_CURSOR, ACCOUNT, "import/", COPY) \
 	X(ACCOUNT_RESTORE, ACCOUNT, "restore/", DROP) \
-	X(PERSON_INDEX, SITE, "person/", DROP) \
+	/* An old ID leads to the backup's account, and its ID to the copy. So older backups still find their persons. */ \
+	X(PERSON_INDEX, SITE, "person/", FUNCTION) \
 	X(USED_ADDRESS, SITE, "used-address/", FUNCTION) \
 	X(REFERENCES, SITE, "references/", FUNCTION) \
 	X(POSTMASTER, SITE, "references/postmaster", NEW_SITE) \
@@ -131,6 +132,8 @@ enum property_naming {
 	X(SCHEDULE, SITE, "schedule/", DROP) \
 	X(PROBLEMS, SITE, "problems/", DROP) \
 	X(BACKUP, SITE, "backup/last", DROP) \
+	X(REVIVED, SITE, "restore/revived/", NEW_SITE) \
+	X(ORIGIN, SITE, "restore/origin/", NEW_SITE) \
 	X(SITE_RESTORE, SITE, "restore/", DROP)
 
 enum property_id {
