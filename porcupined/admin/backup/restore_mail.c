@@ -263,7 +263,7 @@ static uint32_t mailbox_uses(const struct store_saved_account *saved, const stru
 int restore_mailboxes_plan(const struct restore *restore, const struct store_saved_account *saved,
 			   struct account_setup_mailbox *out)
 {
-	KEEL_AUTO_FREE struct message_use_claim *claims = claims_new(saved);
+	struct message_use_claim *claims = claims_new(saved);
 
 	if (!claims)
 		return -ENOMEM;
@@ -278,6 +278,7 @@ int restore_mailboxes_plan(const struct restore *restore, const struct store_sav
 		out[i].uidnext = uids_next(restore, mailbox);
 		out[i].first_recent = mailbox->first_recent;
 	}
+	free(claims);
 	return 0;
 }
 

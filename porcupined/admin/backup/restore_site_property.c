@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The site's properties. A new site gets each that it lacks, unless mail/value/property_kind.h has another rule. */
 #include <errno.h>
+#include <stdlib.h>
 #include <time.h>
 
 #include "porcupined/admin/backup/restore.h"
@@ -8,7 +9,6 @@
 #include "porcupined/mail/person.h"
 #include "porcupined/mail/used_name.h"
 #include "porcupined/mail/value/property_kind.h"
-#include "tools/lib/keel/cleanup.h"
 
 #define COMMAND_PROPERTIES 4000
 #define COMMAND_BYTES (4u << 20)
@@ -148,7 +148,7 @@ static int copier_run(struct copier *copier, const struct store_saved_account *s
 int restore_site_properties(struct restore *restore, const struct store_saved_account *saved,
 			    const struct store_account *site)
 {
-	KEEL_AUTO_FREE struct copier *copier = calloc(1, sizeof(*copier));
+	struct copier *copier = calloc(1, sizeof(*copier));
 	int ret;
 
 	if (!copier)
@@ -157,5 +157,8 @@ int restore_site_properties(struct restore *restore, const struct store_saved_ac
 	copier->site = site;
 	/* First, since a domain's end within the backup's second would count as one that came after it. */
 	ret = copier_run(copier, saved, true);
-	return ret ? ret : copier_run(copier, saved, false);
+	if (!ret)
+		ret = copier_run(copier, saved, false);
+	free(copier);
+	return ret;
 }
