@@ -51,22 +51,15 @@ static json_t *attestation_build(const struct site *site, const struct path *pat
 }
 
 int attestation_write(const struct site *site, const struct path *path, const struct cache_name *record,
-		      const struct cached *object, bool signature, struct keel_buffer *out)
+		      const struct cached *object, const json_t *report, bool signature, struct keel_buffer *out)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer stored = { 0 }, document = { 0 };
-	json_t *report, *attestation;
-	char *text;
-	int ret = cached_report(object, &stored);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer document = { 0 };
+	json_t *attestation = attestation_build(site, path, record, object, report);
+	char *text = attestation ? json_dumps(attestation, JSON_INDENT(2)) : NULL;
+	const int ret = text ? keel_buffer_printf(&document, "%s\n", text) : -ENOMEM;
 
-	if (ret)
-		return ret;
-	report = json_loadb((const char *)stored.data, stored.len, JSON_ALLOW_NUL, NULL);
-	attestation = report ? attestation_build(site, path, record, object, report) : NULL;
-	text = attestation ? json_dumps(attestation, JSON_INDENT(2)) : NULL;
-	ret = text ? keel_buffer_printf(&document, "%s\n", text) : -ENOMEM;
 	free(text);
 	json_decref(attestation);
-	json_decref(report);
 	if (ret)
 		return ret;
 	return signature ? signer_sign(site->signer, document.data, document.len, out)

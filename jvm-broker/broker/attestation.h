@@ -13,6 +13,6 @@
  * deterministic, so they match although they are requested separately. Returns 0 or -errno.
  */
 int attestation_write(const struct site *site, const struct path *path, const struct cache_name *record,
-		      const struct cached *object, bool signature, struct keel_buffer *out);
+		      const struct cached *object, const json_t *report, bool signature, struct keel_buffer *out);
 
 #endif

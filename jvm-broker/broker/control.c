@@ -45,12 +45,10 @@ static void run_status(struct keel_control_call *call, json_t *request, void *ar
 
 static void on_ordered(void *arg, struct order_result *result)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text;
 	struct keel_control_call *call = arg;
 	char digest[2 * DIGEST_MOST + 1];
 	json_t *report;
 
-	keel_buffer_init(&text, 0);
 	if (order_status(result->outcome) != 200) {
 		keel_control_fail(call, "%s%s%s", order_text(result->outcome), *result->why ? ": " : "", result->why);
 		return;
@@ -59,7 +57,7 @@ static void on_ordered(void *arg, struct order_result *result)
 		keel_control_fail(call, "the file contains no classes and is served unchanged");
 		return;
 	}
-	report = cached_report(result->object, &text) ? NULL : json_loadb((const char *)text.data, text.len, 0, NULL);
+	report = json_deep_copy(result->report);
 	if (!report) {
 		keel_control_fail(call, "cannot read the file's report");
 		return;

@@ -23,12 +23,17 @@ const char *digest_suffix(enum digest_kind kind)
 	return rows[kind].suffix;
 }
 
+int digest_one(const void *data, size_t len, enum digest_kind kind, struct digests *out)
+{
+	return EVP_Digest(data, len, out->of[kind], NULL, rows[kind].function(), NULL) ? 0 : -ENOMEM;
+}
+
 int digest_all(const void *data, size_t len, struct digests *out)
 {
 	struct digests digests = { 0 };
 
 	for (size_t i = 0; i < DIGEST_KINDS; i++)
-		if (!EVP_Digest(data, len, digests.of[i], NULL, rows[i].function(), NULL))
+		if (digest_one(data, len, i, &digests))
 			return -ENOMEM;
 	*out = digests;
 	return 0;

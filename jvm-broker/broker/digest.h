@@ -29,6 +29,8 @@ struct digests {
 
 /* ".sha1" */
 const char *digest_suffix(enum digest_kind kind);
+/* One of them; the others stay as they are. 0 or -ENOMEM. */
+int digest_one(const void *data, size_t len, enum digest_kind kind, struct digests *out);
 /* All of them. 0 or -ENOMEM. */
 int digest_all(const void *data, size_t len, struct digests *out);
 /* SHA-256 alone */

@@ -27,12 +27,13 @@ struct lookup {
 	enum order_outcome outcome;
 	struct cache_name record;
 	struct cached object;
-	json_t *nested;
+	json_t *report;
 	bool is_kept;
 
 	struct gradle_module module;
 	size_t module_file;
 
+	json_t *attested; /* a copy of the report for the worker: encoding JSON is not a pure read */
 	struct keel_buffer attestation;
 	int attestation_error;
 };
@@ -53,7 +54,8 @@ static void lookup_end(void *arg, struct order_result *result)
 
 	l->done(l->arg, result);
 	cached_close(&l->object);
-	json_decref(l->nested);
+	json_decref(l->report);
+	json_decref(l->attested);
 	gradle_module_exit(&l->module);
 	keel_buffer_free(&l->attestation);
 	free(l);
@@ -70,10 +72,20 @@ static void lookup_keep_subject(struct lookup *l, struct order_result *result)
 	l->record = *result->record;
 	if (result->object == &l->object)
 		return;
-	l->nested = json_incref(result->nested);
+	l->report = json_incref(result->report);
 	l->is_kept = result->is_kept;
 	l->object = *result->object;
 	result->object->fd = -1;
+}
+
+static void lookup_pass(struct lookup *l, order_done *next)
+{
+	next(l, &(struct order_result){ .outcome = l->outcome,
+					.why = "",
+					.object = &l->object,
+					.record = &l->record,
+					.nested = json_object_get(l->report, "nested_digests"),
+					.report = l->report });
 }
 
 /* Replaces the kept object with generated content and passes it on. */
@@ -86,7 +98,7 @@ static void lookup_send(struct lookup *l, const void *data, size_t len, order_do
 	cached_close(&l->object);
 	l->object = object;
 	if (written)
-		next(l, &(struct order_result){ l->outcome, "", &l->object, &l->record, .nested = l->nested });
+		lookup_pass(l, next);
 	else
 		lookup_fail(l, ORDER_FAILED);
 }
@@ -106,7 +118,7 @@ static void module_continue(struct lookup *l)
 			return;
 		}
 	if (!l->module.changed) {
-		l->on_subject(l, &(struct order_result){ l->outcome, "", &l->object, &l->record, .nested = l->nested });
+		lookup_pass(l, l->on_subject);
 		return;
 	}
 	text = json_dumps(l->module.root, JSON_INDENT(2));
@@ -224,7 +236,7 @@ static void attestation_run(struct keel_worker_job *job)
 {
 	struct lookup *l = (struct lookup *)(void *)job;
 
-	l->attestation_error = attestation_write(l->site, &l->subject, &l->record, &l->object,
+	l->attestation_error = attestation_write(l->site, &l->subject, &l->record, &l->object, l->attested,
 						 path_has_suffix(l->path.name, ATTESTATION_SIGNATURE_SUFFIX),
 						 &l->attestation);
 }
@@ -249,6 +261,7 @@ static void attestation_on_subject(void *arg, struct order_result *result)
 		lookup_fail(l, ORDER_MISSING);
 	} else {
 		lookup_keep_subject(l, result);
+		l->attested = json_deep_copy(l->report);
 		l->job = (struct keel_worker_job){ .run = attestation_run, .done = attestation_on_written };
 		if (!orders_submit(l->orders, &l->job))
 			lookup_fail(l, ORDER_BUSY);

@@ -58,7 +58,7 @@ struct order {
 	struct cache_name record;
 	struct upstream_download download;
 	struct cached object;
-	json_t *nested;
+	json_t *report;
 	bool is_release;        /* by its path */
 	bool is_kept;           /* the record describes the first bytes of a release */
 	struct release release; /* open if first bytes are known */
@@ -126,35 +126,65 @@ static void order_fail(struct order *o, int error, struct keel_buffer *why)
 
 /* ---- on other threads ---------------------------------------------------------------------------------------------------------------------- */
 
-/* A file is not served without this list, which revocations need. */
-static int order_read_nested(struct order *o)
+/* A verified file is not served without its report, which revocations need. */
+static int order_read_report(struct order *o)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer text = { 0 };
-	json_t *report = NULL;
 
-	json_decref(keel_take(o->nested));
-	if (o->record.product != PRODUCT_ARCHIVE)
+	json_decref(keel_take(o->report));
+	if (!product_is_verified(o->record.product))
 		return 0;
 	if (!cached_report(&o->object, &text))
-		report = json_loadb((const char *)text.data, text.len, JSON_ALLOW_NUL, NULL);
-	o->nested = json_incref(json_object_get(report, "nested_digests"));
-	json_decref(report);
-	if (o->nested)
+		o->report = json_loadb((const char *)text.data, text.len, JSON_ALLOW_NUL, NULL);
+	if (json_object_get(o->report, "nested_digests"))
 		return 0;
 	cached_close(&o->object);
 	return -EIO;
 }
 
-static int order_open_cached(struct order *o)
+static bool order_has_kept_content(const struct order *o)
+{
+	return o->is_kept && o->release.content.size;
+}
+
+/* An unchanged release is served from its kept copy. The cache then holds only the report, under a key of its own. */
+static void order_key(const struct order *o, bool is_report_only, uint8_t key[DIGEST_SHA256_LEN])
+{
+	site_key(o->site, &o->path, o->record.product, o->record.input, key);
+	if (is_report_only)
+		digest_sha256(key, DIGEST_SHA256_LEN, key);
+}
+
+/* Reads the report of the open object, and leaves the object with the content that is served. */
+static int order_open_content(struct order *o, bool is_report_only)
+{
+	const int ret = order_read_report(o);
+
+	if (ret || !is_report_only)
+		return ret;
+	cached_close(&o->object);
+	o->object = o->release.content;
+	o->object.fd = dup(o->release.content.fd);
+	return o->object.fd < 0 ? -errno : 0;
+}
+
+static int order_open_object(struct order *o, bool is_report_only)
 {
 	uint8_t key[DIGEST_SHA256_LEN];
 	int ret;
 
-	site_key(o->site, &o->path, o->record.product, o->record.input, key);
+	order_key(o, is_report_only, key);
 	ret = cache_find(o->all->cache, key, &o->object);
 	if (ret)
 		return ret;
-	return order_read_nested(o);
+	return order_open_content(o, is_report_only);
+}
+
+static int order_open_cached(struct order *o)
+{
+	if (order_has_kept_content(o) && !order_open_object(o, true))
+		return 0;
+	return order_open_object(o, false);
 }
 
 /* The record of a kept release does not depend on the list of repositories. No other name begins with a slash. */
@@ -331,12 +361,42 @@ static int order_keep_release(struct order *o, const uint8_t *data, size_t len, 
 		return 0;
 	}
 	ret = releases_keep(o->all->releases, &o->site->upstream, o->path.name, &o->record, data, len);
-	o->is_kept = !ret;
-	if (o->is_kept)
-		order_forget_earlier_copy(o);
 	if (ret == -EEXIST)
 		return order_refuse_replaced(o, why);
-	return ret;
+	if (ret)
+		return ret;
+	o->is_kept = true;
+	order_forget_earlier_copy(o);
+	/* If a drop has come in between, the cache gets the content instead. */
+	release_close(&o->release);
+	if (releases_find(o->all->releases, &o->site->upstream, o->path.name, &o->release) || order_is_replaced(o))
+		o->release.content.size = 0;
+	return 0;
+}
+
+static int order_make(struct order *o, struct unpacker *unpacker, const uint8_t *data, size_t len,
+		      struct keel_buffer *why)
+{
+	KEEL_CLEANUP(product_exit) struct product product = { 0 };
+	uint8_t key[DIGEST_SHA256_LEN];
+	bool is_report_only;
+	int ret;
+
+	ret = product_build(o->site, unpacker, &o->path, &o->record, data, len, &product, why);
+	if (!ret)
+		ret = order_keep_release(o, data, len, why);
+	if (ret)
+		return ret;
+	is_report_only = order_has_kept_content(o) && !product.rewritten.len;
+	if (product.rewritten.len) {
+		data = product.rewritten.data;
+		len = product.rewritten.len;
+	}
+	order_key(o, is_report_only, key);
+	ret = cache_keep(o->all->cache, key, data, is_report_only ? 0 : len, product.report, &o->object);
+	if (ret)
+		return ret;
+	return order_open_content(o, is_report_only);
 }
 
 static int order_build(struct order *o, const uint8_t *data, size_t len, struct keel_buffer *why)
@@ -359,16 +419,11 @@ static int order_build(struct order *o, const uint8_t *data, size_t len, struct 
 	}
 	if (!order_open_cached(o)) {
 		order_settle(o, ORDER_CACHED);
+		ret = order_keep_release(o, data, len, why);
 	} else {
-		ret = product_build(o->site, &unpacker, o->all->cache, &o->path, &o->record, data, len, &o->object,
-				    why);
-		if (!ret)
-			ret = order_read_nested(o);
-		if (ret)
-			return ret;
 		order_settle(o, product_is_verified(o->record.product) ? ORDER_MADE : ORDER_PASSED);
+		ret = order_make(o, &unpacker, data, len, why);
 	}
-	ret = order_keep_release(o, data, len, why);
 	if (ret)
 		return ret;
 	/* what is not remembered is asked for again */
@@ -400,14 +455,20 @@ static void order_run_build(struct keel_worker_job *job)
 
 static void order_end(struct order *o)
 {
-	struct order_result result = { o->outcome, o->why,    &o->object, &o->record, o->download.retry_after,
-				       o->nested,  o->is_kept };
+	struct order_result result = { .outcome = o->outcome,
+				       .why = o->why,
+				       .object = &o->object,
+				       .record = &o->record,
+				       .retry_after = o->download.retry_after,
+				       .nested = json_object_get(o->report, "nested_digests"),
+				       .is_kept = o->is_kept,
+				       .report = o->report };
 
 	o->done(o->arg, &result);
 	keel_close_at(&o->download.fd);
 	cached_close(&o->object);
 	release_close(&o->release);
-	json_decref(o->nested);
+	json_decref(o->report);
 	site_put(&o->site);
 	free(o);
 }
@@ -441,8 +502,8 @@ static void order_on_built(struct keel_worker_job *job)
 		waiting->download.retry_after = o->download.retry_after;
 		memcpy(waiting->why, o->why, sizeof(o->why));
 		if (order_status(o->outcome) == 200) {
-			json_decref(waiting->nested);
-			waiting->nested = json_incref(o->nested);
+			json_decref(waiting->report);
+			waiting->report = json_incref(o->report);
 			waiting->object = o->object;
 			waiting->object.fd = dup(o->object.fd);
 			if (waiting->object.fd < 0)

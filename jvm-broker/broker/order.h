@@ -47,6 +47,7 @@ struct order_result {
 	unsigned retry_after;            /* seconds; 0 = none */
 	json_t *nested;                  /* nested_digests of the file's report; NULL = none */
 	bool is_kept;                    /* it is a release that keeps its first bytes */
+	json_t *report;                  /* of a verified file, else NULL; it is shared, so do not change it */
 };
 
 typedef void order_done(void *arg, struct order_result *result);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "jvm-broker/broker/metrics.h"
 #include "jvm-broker/broker/search.h"
@@ -81,41 +82,37 @@ static void report_log(const struct path *path, const json_t *report)
 	}
 }
 
-int product_build(const struct site *site, struct unpacker *unpacker, struct cache *cache, const struct path *path,
-		  const struct cache_name *record, const uint8_t *data, size_t len, struct cached *out,
+int product_build(const struct site *site, struct unpacker *unpacker, const struct path *path,
+		  const struct cache_name *record, const uint8_t *data, size_t len, struct product *out,
 		  struct keel_buffer *error)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer rewritten = { 0 };
 	struct jar_maker maker = site_maker(site, path);
 	char input[2 * DIGEST_SHA256_LEN + 1];
-	uint8_t key[DIGEST_SHA256_LEN];
 	json_t *report = NULL;
-	char *text;
 	int ret;
 
-	site_key(site, path, record->product, record->input, key);
-	if (record->product == PRODUCT_PLAIN)
-		return cache_keep(cache, key, data, len, "{}", out);
+	if (record->product == PRODUCT_PLAIN) {
+		out->report = strdup("{}");
+		return out->report ? 0 : -ENOMEM;
+	}
 	maker.unpacker = unpacker;
 	ret = record->product == PRODUCT_CLASS
-		      ? jar_make_class(&maker, path->name, data, len, &rewritten, &report, error)
-		      : jar_make(&maker, data, len, &rewritten, &report, error);
+		      ? jar_make_class(&maker, path->name, data, len, &out->rewritten, &report, error)
+		      : jar_make(&maker, data, len, &out->rewritten, &report, error);
 	if (ret)
 		return ret;
 	keel_hex_encode(record->input, DIGEST_SHA256_LEN, input);
 	json_object_set_new(report, "input", json_string(input));
 	json_object_set_new(report, "mode", json_string(site->attest ? "attest" : "rewrite"));
-	text = json_dumps(report, JSON_COMPACT | JSON_PRESERVE_ORDER);
-	if (rewritten.len) {
-		data = rewritten.data;
-		len = rewritten.len;
-	}
-	ret = text ? cache_keep(cache, key, data, len, text, out) : -ENOMEM;
-	if (!ret) {
-		metrics_jar(report);
-		report_log(path, report);
-	}
-	free(text);
+	out->report = json_dumps(report, JSON_COMPACT | JSON_PRESERVE_ORDER);
+	metrics_jar(report);
+	report_log(path, report);
 	json_decref(report);
-	return ret;
+	return out->report ? 0 : -ENOMEM;
+}
+
+void product_exit(struct product *product)
+{
+	keel_buffer_free(&product->rewritten);
+	free(product->report);
 }

@@ -12,6 +12,11 @@ enum product_kind {
 	PRODUCT_CLASS,   /* a single class file */
 };
 
+struct product {
+	struct keel_buffer rewritten; /* empty if the file is served unchanged */
+	char *report;                 /* owned: JSON */
+};
+
 struct site;
 struct unpacker;
 
@@ -23,12 +28,10 @@ static inline bool product_is_verified(enum product_kind kind)
 /* Logs a warning if the file may hold code that will not be verified. */
 enum product_kind product_classify(const struct site *site, struct unpacker *unpacker, const struct path *path,
 				   const uint8_t *data, size_t len);
-/*
- * Builds the response body and its report for the file that 'record' describes, stores them in the cache and opens
- * them. Returns 0, or an error of jar_make.
- */
-int product_build(const struct site *site, struct unpacker *unpacker, struct cache *cache, const struct path *path,
-		  const struct cache_name *record, const uint8_t *data, size_t len, struct cached *out,
+/* Builds the product of the file that 'record' describes, into a zeroed *out. Returns 0, or an error of jar_make. */
+int product_build(const struct site *site, struct unpacker *unpacker, const struct path *path,
+		  const struct cache_name *record, const uint8_t *data, size_t len, struct product *out,
 		  struct keel_buffer *error);
+void product_exit(struct product *product);
 
 #endif

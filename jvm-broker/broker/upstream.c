@@ -275,7 +275,7 @@ static void source_fetch(const struct upstream *u, const struct upstream_source 
 			local_fetch(u, source, &requests[i]);
 }
 
-static int download_digests(const struct upstream_download *d, struct digests *digests)
+static int download_digest(const struct upstream_download *d, enum digest_kind kind, struct digests *digests)
 {
 	struct stat st;
 	void *data;
@@ -284,11 +284,11 @@ static int download_digests(const struct upstream_download *d, struct digests *d
 	if (fstat(d->fd, &st))
 		return -errno;
 	if (!st.st_size)
-		return digest_all("", 0, digests);
+		return digest_one("", 0, kind, digests);
 	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, d->fd, 0);
 	if (data == MAP_FAILED)
 		return -errno;
-	ret = digest_all(data, (size_t)st.st_size, digests);
+	ret = digest_one(data, (size_t)st.st_size, kind, digests);
 	munmap(data, (size_t)st.st_size);
 	return ret;
 }
@@ -303,7 +303,6 @@ static int checksums_compare(struct upstream_download *d, const struct fetch_req
 			     const enum digest_kind *kinds, size_t n)
 {
 	struct digests digests;
-	bool computed = false;
 
 	for (size_t i = 0; i < n; i++) {
 		char hex[2 * DIGEST_MOST + 1];
@@ -312,10 +311,9 @@ static int checksums_compare(struct upstream_download *d, const struct fetch_req
 
 		if (requests[i].result)
 			continue;
-		ret = computed ? 0 : download_digests(d, &digests);
+		ret = download_digest(d, kinds[i], &digests);
 		if (ret)
 			return ret;
-		computed = true;
 		digest_text_of(&digests, kinds[i], hex);
 		result = checksum_compare((const char *)requests[i].buffer->data, requests[i].buffer->len, hex);
 		if (result == CHECKSUM_MATCH)

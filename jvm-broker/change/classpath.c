@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "jvm-broker/change/classpath.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "jvm-broker/archive/jar.h"
 #include "jvm-broker/classfile/attribute.h"
@@ -13,6 +15,19 @@
 
 #define MANIFEST "META-INF/MANIFEST.MF"
 #define INFO "module-info.class"
+
+#define LAYER_NAMES_MAX (16u << 20) /* bytes of a jar's names; a layer that has held more is not kept */
+
+struct classpath_layer {
+	SLIST_ENTRY(classpath_layer) link;
+	const struct classpath_base *base;
+	struct universe_builder builder;
+};
+
+struct classpath_layers {
+	pthread_mutex_t lock;
+	SLIST_HEAD(, classpath_layer) list;
+};
 
 struct building {
 	unsigned release; /* of Java */
@@ -210,6 +225,18 @@ static int add_sources(struct sources *sources, const char *path, char **operand
 	return err;
 }
 
+static int builder_error(const struct universe_builder *builder)
+{
+	return builder->failed == UNIVERSE_REASON_MEMORY ? -ENOMEM : -E2BIG;
+}
+
+static void classpath_init(struct classpath *c, struct classpath_layer *layer)
+{
+	c->layer = layer;
+	keel_arena_init(&c->arena, 0);
+	pthread_mutex_init(&c->lock, NULL);
+}
+
 /* The universe of what was added. 0 or -errno; then there is nothing to free. */
 static int finish(struct universe_builder *builder, struct classpath *out)
 {
@@ -217,15 +244,14 @@ static int finish(struct universe_builder *builder, struct classpath *out)
 
 	keel_buffer_init(&out->octets, 0);
 	if (universe_builder_finish(builder, &out->octets))
-		err = builder->failed == UNIVERSE_REASON_MEMORY ? -ENOMEM : -E2BIG;
+		err = builder_error(builder);
 	else if (universe_open(out->octets.data, out->octets.len, &out->universe))
 		err = -EINVAL;
 	if (err) {
 		keel_buffer_free(&out->octets);
 		return err;
 	}
-	keel_arena_init(&out->arena, 0);
-	pthread_mutex_init(&out->lock, NULL);
+	classpath_init(out, NULL);
 	return 0;
 }
 
@@ -282,8 +308,50 @@ unsigned classpath_release(const char *path)
 	return release;
 }
 
+static void layer_free(struct classpath_layer *layer)
+{
+	universe_builder_free(&layer->builder);
+	free(layer);
+}
+
+/* NULL if out of memory. Its builder may have failed. */
+static struct classpath_layer *layer_get(const struct classpath_base *base)
+{
+	struct classpath_layer *layer;
+
+	pthread_mutex_lock(&base->idle->lock);
+	layer = SLIST_FIRST(&base->idle->list);
+	if (layer)
+		SLIST_REMOVE_HEAD(&base->idle->list, link);
+	pthread_mutex_unlock(&base->idle->lock);
+	if (layer)
+		return layer;
+	layer = calloc(1, sizeof(*layer));
+	if (!layer)
+		return NULL;
+	layer->base = base;
+	universe_layer_init(&base->builder, &layer->builder);
+	return layer;
+}
+
+static void layer_put(struct classpath_layer *layer)
+{
+	const struct classpath_base *base = layer->base;
+
+	if (layer->builder.failed || layer->builder.octets.len > base->builder.octets.len + LAYER_NAMES_MAX) {
+		layer_free(layer);
+		return;
+	}
+	universe_layer_clear(&base->builder, &layer->builder);
+	pthread_mutex_lock(&base->idle->lock);
+	SLIST_INSERT_HEAD(&base->idle->list, layer, link);
+	pthread_mutex_unlock(&base->idle->lock);
+}
+
 void classpath_free(struct classpath *c)
 {
+	if (c->layer)
+		layer_put(c->layer);
 	pthread_mutex_destroy(&c->lock);
 	keel_arena_free(&c->arena);
 	keel_buffer_free(&c->octets);
@@ -306,40 +374,72 @@ struct universe_scratch *classpath_scratch(struct classpath *c)
 int classpath_base_open(const char *path, unsigned release, const uint8_t salt[UNIVERSE_HASH],
 			source_complaint *complain, struct classpath_base *out)
 {
+	KEEL_AUTO_FREE struct classpath_layers *idle = calloc(1, sizeof(*idle));
 	KEEL_CLEANUP(sources_free) struct sources sources;
 	struct building b;
 	int err;
 
 	sources_init(&sources, NULL, complain);
+	if (!idle)
+		return told(complain, -ENOMEM);
 	err = add_sources(&sources, path, NULL, 0) ?: begin(&b, release);
 	if (err)
 		return told(complain, err);
 	err = add_all(&b, &sources, salt);
-	if (err)
+	if (err) {
 		universe_builder_free(&b.builder);
-	else
-		*out = (struct classpath_base){ b.builder, release };
+	} else {
+		pthread_mutex_init(&idle->lock, NULL);
+		*out = (struct classpath_base){ .builder = b.builder, .release = release, .idle = keel_take(idle) };
+	}
 	end(&b);
 	return told(complain, err);
 }
 
 void classpath_base_free(struct classpath_base *base)
 {
+	while (!SLIST_EMPTY(&base->idle->list)) {
+		struct classpath_layer *layer = SLIST_FIRST(&base->idle->list);
+
+		SLIST_REMOVE_HEAD(&base->idle->list, link);
+		layer_free(layer);
+	}
+	pthread_mutex_destroy(&base->idle->lock);
+	free(base->idle);
 	universe_builder_free(&base->builder);
+}
+
+static int layer_add(struct classpath_layer *layer, const struct archive *jar)
+{
+	const uint32_t last = (uint32_t)(layer->builder.artefacts.len / UNIVERSE_HASH) - 1;
+	struct building b;
+	int err = begin(&b, layer->base->release);
+
+	assert(jar->kind == ARCHIVE_ZIP);
+	b.builder = layer->builder;
+	if (!err)
+		err = add_archive(&b, jar, last);
+	layer->builder = b.builder;
+	end(&b);
+	return err;
 }
 
 int classpath_extend(const struct classpath_base *base, const struct archive *jar, struct classpath *out)
 {
-	const uint32_t last = (uint32_t)(base->builder.artefacts.len / UNIVERSE_HASH) - 1;
-	struct building b;
-	int err = begin(&b, base->release);
+	struct classpath_layer *layer = layer_get(base);
+	int err = 0;
 
-	if (universe_builder_copy(&base->builder, &b.builder))
-		err = -ENOMEM;
-	if (!err && jar)
-		err = add_archive(&b, jar, last);
-	err = err ?: finish(&b.builder, out);
-	universe_builder_free(&b.builder);
-	end(&b);
-	return err;
+	if (!layer)
+		return -ENOMEM;
+	if (jar)
+		err = layer_add(layer, jar);
+	if (!err && universe_layer_open(&layer->builder, &out->universe))
+		err = builder_error(&layer->builder);
+	if (err) {
+		layer_free(layer);
+		return err;
+	}
+	keel_buffer_init(&out->octets, 0);
+	classpath_init(out, layer);
+	return 0;
 }

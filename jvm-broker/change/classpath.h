@@ -11,15 +11,17 @@
 
 struct classpath {
 	struct universe universe;
-	struct keel_buffer octets; /* owned: the universe's */
-	struct keel_arena arena;   /* owned: scratches */
-	pthread_mutex_t lock;      /* of the arena */
+	struct keel_buffer octets;     /* owned: the universe's, unless it has a layer */
+	struct classpath_layer *layer; /* owned; NULL = none */
+	struct keel_arena arena;       /* owned: scratches */
+	pthread_mutex_t lock;          /* of the arena */
 };
 
 /* What many class paths begin with, read once */
 struct classpath_base {
 	struct universe_builder builder; /* owned */
 	unsigned release;
+	struct classpath_layers *idle; /* owned: at most one for each thread that has extended it */
 };
 
 /* path: elements with colons between; operands come behind them. Of a multi-release jar that release of Java is seen; classes that cannot be read are
@@ -37,7 +39,7 @@ struct universe_scratch *classpath_scratch(struct classpath *c);
 int classpath_base_open(const char *path, unsigned release, const uint8_t salt[UNIVERSE_HASH],
 			source_complaint *complain, struct classpath_base *out);
 void classpath_base_free(struct classpath_base *base);
-/* The base and a jar (may be NULL) behind it; any thread. 0 or -errno; then there is nothing to free. */
+/* The base, which must outlive it, and a jar (may be NULL) behind it; any thread. 0 or -errno; then there is nothing to free. */
 int classpath_extend(const struct classpath_base *base, const struct archive *jar, struct classpath *out);
 
 #endif

@@ -32,6 +32,8 @@ uint32_t builder_text(struct universe_builder *b, struct classfile_text text);
 /* The same for what a constant of the tag names; 0 and *bad if the index is none. */
 uint32_t builder_name(struct universe_builder *b, const struct classfile *c, uint32_t index, enum classfile_tag tag,
 		      bool *bad);
+/* Links each class with its supertypes, once all are added. */
+void builder_settle(struct universe_builder *b);
 /* The module of this name, + 1; 0 = none. */
 uint32_t builder_module(struct universe_builder *b, uint32_t name);
 

@@ -78,13 +78,14 @@ static void settle(struct walk *w, uint32_t first)
 	}
 }
 
-static void settle_all(struct universe_builder *b)
+void builder_settle(struct universe_builder *b)
 {
 	const uint32_t n = builder_count(&b->classes, sizeof(struct universe_class));
 	struct walk w = { .b = b, .classes = (struct universe_class *)(void *)b->classes.data };
 	uint32_t *class_of = builder_numbers(&b->class_of);
+	const uint32_t strings_n = b->strings_n;
 
-	for (uint32_t i = 0; i < b->strings_n; i++)
+	for (uint32_t i = 0; i < strings_n; i++)
 		class_of[i] = class_of[i] == BUILDER_BROKEN ? 0 : class_of[i];
 	keel_buffer_init(&w.steps, 0);
 	keel_buffer_init(&w.states, 0);
@@ -92,7 +93,8 @@ static void settle_all(struct universe_builder *b)
 		builder_fail(b, UNIVERSE_REASON_MEMORY);
 	} else if (n) {
 		memset(w.states.data, UNIVERSE_STATES, n);
-		for (uint32_t i = 0; i < n && !b->failed; i++)
+		memset(w.states.data, UNIVERSE_WHOLE, b->settled);
+		for (uint32_t i = b->settled; i < n && !b->failed; i++)
 			if (w.states.data[i] == UNIVERSE_STATES)
 				settle(&w, i);
 	}
@@ -115,7 +117,7 @@ enum universe_reason universe_builder_finish(struct universe_builder *b, struct 
 	};
 
 	if (!b->failed)
-		settle_all(b);
+		builder_settle(b);
 	if (b->failed)
 		return b->failed;
 	head.numbers = builder_count(&b->numbers, sizeof(uint32_t));

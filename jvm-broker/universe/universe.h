@@ -163,6 +163,7 @@ struct universe_builder {
 	struct keel_buffer classes, members, modules, exports, numbers; /* owned */
 	struct keel_buffer artefacts, kinds; /* owned; hashes, and octets of enum universe_kind */
 	uint32_t strings_n, slots_n;
+	uint32_t settled;                    /* this many classes, from the first, are known to be WHOLE */
 	uint64_t counts[UNIVERSE_REASONS_N]; /* classes offered, by what became of them */
 	enum universe_reason failed;         /* COLLISION, TOO_MANY or MEMORY: it stays */
 };
@@ -182,5 +183,17 @@ enum universe_reason universe_add_class(struct universe_builder *b, uint32_t art
 enum universe_reason universe_builder_copy(const struct universe_builder *from, struct universe_builder *to);
 /* Appends the universe to out, whose first octet must be aligned when it is opened. Returns NONE, MEMORY or what had failed before. */
 enum universe_reason universe_builder_finish(struct universe_builder *b, struct keel_buffer *out);
+
+/*
+ * A layer is a copy of a base builder that serves many universes, one after the other: add classes, open it, clear it.
+ * Only the added classes are then indexed for each universe. The base must not change meanwhile.
+ */
+
+/* Returns NONE or why not; there is something to free in any case. */
+enum universe_reason universe_layer_init(const struct universe_builder *base, struct universe_builder *layer);
+/* *out borrows the layer's tables, which must not change until it is cleared. Returns as universe_builder_finish. */
+enum universe_reason universe_layer_open(struct universe_builder *layer, struct universe *out);
+/* Removes the classes that were added. The layer must not have failed. */
+void universe_layer_clear(const struct universe_builder *base, struct universe_builder *layer);
 
 #endif

@@ -138,6 +138,38 @@ START_TEST(a_copy_goes_on_by_itself)
 }
 END_TEST
 
+START_TEST(a_layer_forgets_its_classes)
+{
+	struct universe_builder base;
+	struct universe u;
+	char name[32];
+
+	world_jdk();
+	world_plain(1, "", "a/Orphan", "a/Parent");
+	base = world.b;
+	ck_assert_int_eq(universe_layer_init(&base, &world.b), UNIVERSE_REASON_NONE);
+	for (unsigned round = 0; round < 4; round++) {
+		const bool has_parent = round % 2 == 0;
+
+		/* enough names to make the slots grow */
+		for (unsigned i = 0; i < 3000; i++) {
+			snprintf(name, sizeof(name), "r%u/C%u", round, i);
+			world_plain(1, "", name, "a/Orphan");
+		}
+		if (has_parent)
+			world_plain(1, "", "a/Parent", "java/lang/Object");
+		ck_assert_int_eq(universe_layer_open(&world.b, &u), UNIVERSE_REASON_NONE);
+		ck_assert_int_eq(universe_find(&u, "a/Parent", 8) != NULL, has_parent);
+		ck_assert_int_eq(universe_find(&u, "r0/C7", 5) != NULL, round == 0);
+		ck_assert_int_eq(universe_find(&u, name, strlen(name))->state,
+				 has_parent ? UNIVERSE_WHOLE : UNIVERSE_MISSING);
+		ck_assert_uint_eq(universe_find(&u, "a/Orphan", 8)->depth, has_parent ? 2 : 0);
+		universe_layer_clear(&base, &world.b);
+	}
+	universe_builder_free(&base);
+}
+END_TEST
+
 START_TEST(supertypes_that_do_not_load)
 {
 	world_jdk();
@@ -341,6 +373,7 @@ int main(void)
 	tcase_add_test(tc, what_a_class_is);
 	tcase_add_test(tc, who_comes_first);
 	tcase_add_test(tc, a_copy_goes_on_by_itself);
+	tcase_add_test(tc, a_layer_forgets_its_classes);
 	tcase_add_test(tc, supertypes_that_do_not_load);
 	tcase_add_test(tc, long_chains);
 	tcase_add_test(tc, modules);
