@@ -329,6 +329,6 @@ final class DvmAccess {
 
 	void check(Permission permission) {
 		if (!decide(permission, true))
-			throw new AccessControlException("access denied " + permission, permission);
+			throw new AccessControlException("access denied " + permission + DvmManager.advice, permission);
 	}
 }

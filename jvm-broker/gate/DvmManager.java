@@ -22,6 +22,8 @@ public final class DvmManager {
 	static volatile boolean keepsContexts;
 	/** The manager that the gate's hooks ask. It stays null where the JDK asks by itself. */
 	static volatile SecurityManager checking;
+	/** Ends the message of a refusal. It is empty unless a stock JDK would have had no manager from the start. */
+	static String advice = "";
 	private static volatile Policy policy;
 	private static Policy interim;
 	/** The values of PROPERTY: as given, and for the manager to install. Each may be null. */

@@ -89,6 +89,9 @@ final class DvmOptions {
 			return null;
 		if (hasVariable && (option == null || !option.startsWith("=")))
 			System.setProperty(DvmManager.POLICY_PROPERTY, variable);
+		if (installs && !hasVariable)
+			DvmManager.advice = "; -D" + DvmManager.POLICY_PROPERTY + " alone turns the checks on at the start; with -D"
+				+ DvmManager.PROPERTY + "=allow, they begin when the application installs a manager";
 		DvmLaunch.readProperties();
 		DvmManager.enable(installs);
 		return null;

@@ -80,7 +80,16 @@ public final class DvmRuntimeHooks {
 			manager.checkLink((String) library);
 	}
 
+	/** Libraries that can do without native code catch what the JDK throws under --illegal-native-access=deny. */
 	public static void callRestricted(Object caller) {
+		try {
+			checkRestricted(caller);
+		} catch (SecurityException refusal) {
+			throw new IllegalCallerException("Illegal native access: " + refusal.getMessage(), refusal);
+		}
+	}
+
+	private static void checkRestricted(Object caller) {
 		if (isChecked(caller))
 			useNative();
 		// No SecurityManager has a permission for the foreign function API, which can call any library.
