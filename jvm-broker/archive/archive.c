@@ -70,7 +70,7 @@ static bool is_dots(const char *part, size_t len)
 	return (len == 1 && part[0] == '.') || (len == 2 && part[0] == '.' && part[1] == '.');
 }
 
-static enum archive_reason judge_name(const struct archive_entry *e, bool rooted)
+static enum archive_reason judge_name(const struct archive_entry *e, bool rooted, bool any_path)
 {
 	const char *name = e->name + rooted;
 	const size_t len = e->name_len - rooted;
@@ -83,6 +83,8 @@ static enum archive_reason judge_name(const struct archive_entry *e, bool rooted
 		if (!n || !name[i])
 			return ARCHIVE_REASON_NAME;
 	}
+	if (any_path)
+		return ARCHIVE_REASON_NONE;
 	if (name[0] == '/' || memchr(name, '\\', len) || (len >= 2 && name[1] == ':'))
 		return ARCHIVE_REASON_TRAVERSAL;
 	for (size_t i = 0; i <= len; i++)
@@ -189,7 +191,7 @@ static enum archive_reason judge_content(const struct directory *d, const struct
 
 static void entry_validate(const struct directory *d, struct archive_entry *e)
 {
-	directory_refuse(e, judge_name(e, d->a.kind == ARCHIVE_JIMAGE));
+	directory_refuse(e, judge_name(e, d->a.kind == ARCHIVE_JIMAGE, d->limits->any_path));
 	directory_refuse(e, judge_content(d, e));
 	/* java takes A.class/ where there is no A.class */
 	if (e->size && archive_entry_is_folder(e))

@@ -29,6 +29,7 @@ struct archive_limits {
 	uint32_t entries;    /* how many */
 	uint64_t entry_size; /* octets of one, inflated */
 	uint64_t total_size; /* of all */
+	bool any_path;       /* no file is written under an entry's name, so TRAVERSAL does not apply */
 };
 
 /* 1 Mi entries, 256 MiB each, 16 GiB in all */

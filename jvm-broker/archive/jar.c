@@ -201,6 +201,14 @@ void archive_part(const struct archive *a, const struct archive_entry *e, struct
 	*out = part;
 }
 
+/* macOS archivers store the metadata of A.class as ._A.class, which no class name leads to. */
+bool archive_entry_is_class(const struct archive_entry *e)
+{
+	const char *slash = memrchr(e->name, '/', e->name_len);
+
+	return archive_entry_ends(e, ".class") && memcmp(slash ? slash + 1 : e->name, "._", 2);
+}
+
 const struct archive_entry *archive_manifest_find(const struct archive *a)
 {
 	struct archive_part part;

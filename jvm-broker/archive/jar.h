@@ -40,6 +40,8 @@ struct archive_part {
 
 /* What an entry's name says. */
 void archive_part(const struct archive *a, const struct archive_entry *e, struct archive_part *out);
+/* Is it named like a class, in any directory? */
+bool archive_entry_is_class(const struct archive_entry *e);
 
 /* The manifest that java takes: the last entry of that name, in any case. NULL if there is none. */
 const struct archive_entry *archive_manifest_find(const struct archive *a);

@@ -122,7 +122,7 @@ static bool authorization_is_valid(const struct access *access, const char *fiel
 }
 
 /* RFC 7239, and the fields that proxies used before it */
-static bool request_is_forwarded(const struct evkeyvalq *headers)
+bool access_is_forwarded(const struct evkeyvalq *headers)
 {
 	static const char *const fields[] = { "Forwarded", "X-Forwarded-For", "X-Real-IP" };
 
@@ -137,7 +137,7 @@ bool access_admits(const struct access *access, const char *address, const struc
 	const struct in6_addr peer = keel_networks_address_parse(address);
 
 	/* A proxy's address says nothing about its client, and a client can forge the address in a field. */
-	if (keel_networks_contain(&access->networks, &peer) && !request_is_forwarded(headers))
+	if (keel_networks_contain(&access->networks, &peer) && !access_is_forwarded(headers))
 		return true;
 	return authorization_is_valid(access, evhttp_find_header(headers, "Authorization"));
 }

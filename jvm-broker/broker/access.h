@@ -19,5 +19,7 @@ void access_exit(struct access *access);
 
 /* address is the numeric one of the peer; headers are those of its request. */
 bool access_admits(const struct access *access, const char *address, const struct evkeyvalq *headers);
+/* Has a proxy passed the request on? */
+bool access_is_forwarded(const struct evkeyvalq *headers);
 
 #endif

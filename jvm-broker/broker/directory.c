@@ -3,14 +3,18 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
+
+#define SETTLED 2 /* seconds after which a file that changes gets another time */
 
 static bool root_contains(const char *root, const char *real_path)
 {
@@ -75,4 +79,16 @@ int directory_open(const char *directory, char *const *roots, const char *name, 
 		return fd;
 	close(fd);
 	return -ENOENT;
+}
+
+void directory_validator(const struct stat *st, char validator[CACHE_VALIDATOR_MOST])
+{
+	validator[0] = '\0';
+	/* A file that was just written may change again without getting a new timestamp. */
+	if (st->st_mtim.tv_sec + SETTLED >= time(NULL))
+		return;
+	snprintf(validator, CACHE_VALIDATOR_MOST,
+		 "F%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%ld.%" PRIu64 ".%ld", (uint64_t)st->st_dev,
+		 (uint64_t)st->st_ino, (uint64_t)st->st_size, (uint64_t)st->st_mtim.tv_sec, st->st_mtim.tv_nsec,
+		 (uint64_t)st->st_ctim.tv_sec, st->st_ctim.tv_nsec);
 }

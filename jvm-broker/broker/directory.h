@@ -5,11 +5,15 @@
 
 #include <sys/stat.h>
 
+#include "jvm-broker/broker/cache.h"
+
 /*
  * Opens the regular file directory/name for reading. Its real path must lie below the directory or below one of the
  * NULL-terminated roots; otherwise the link is logged. Returns the descriptor, -ENOENT for anything that is not
  * served, or another -errno.
  */
 int directory_open(const char *directory, char *const *roots, const char *name, struct stat *st);
+/* Describes the state of a file, to tell later whether it has changed. It is "" while that cannot be told. */
+void directory_validator(const struct stat *st, char validator[CACHE_VALIDATOR_MOST]);
 
 #endif

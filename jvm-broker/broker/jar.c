@@ -65,14 +65,6 @@ int piece_keep(const struct making *m, struct entry_hand *hand, const struct arc
 	return content->changed ? keep_packed(hand, e, content, piece) : 0;
 }
 
-/* macOS archivers store the metadata of A.class as ._A.class, which no class name leads to. */
-static bool entry_is_class(const struct archive_entry *e)
-{
-	const char *slash = memrchr(e->name, '/', e->name_len);
-
-	return archive_entry_ends(e, ".class") && memcmp(slash ? slash + 1 : e->name, "._", 2);
-}
-
 static bool entry_is_shadowed(const struct making *m, const struct archive_entry *e)
 {
 	return m->archive.entries[e - m->entries].reason == ARCHIVE_REASON_DUPLICATE;
@@ -92,7 +84,7 @@ static bool entry_hides_data(struct hand *h, const struct archive_entry *e, cons
 static bool entry_is_renamed_class(const struct jar_maker *maker, const struct archive_entry *e,
 				   const struct entry_content *content)
 {
-	if (!maker->strict || entry_is_class(e))
+	if (!maker->strict || archive_entry_is_class(e))
 		return false;
 	return embedded_is_class(content->octets, content->size) &&
 	       !archive_java_finds_end(content->octets, content->size);
@@ -116,7 +108,7 @@ static int work_on(struct hand *h, const struct archive_entry *e, const struct a
 		return 0;
 	}
 	is_renamed = entry_is_renamed_class(maker, e, &content);
-	is_class = is_renamed || entry_is_class(e);
+	is_class = is_renamed || archive_entry_is_class(e);
 	if (maker->policy && !is_class && search_is_needed(content.octets, content.size)) {
 		piece->event = NESTED;
 		return 0;
@@ -279,7 +271,10 @@ static int see(struct making *m)
 
 enum archive_reason making_open(struct making *m, const uint8_t *data, size_t len, bool may_be_embedded)
 {
-	const struct archive_limits limits = { ENTRIES_MOST, ENTRY_MOST, *m->unpacked };
+	const struct archive_limits limits = { .entries = ENTRIES_MOST,
+					       .entry_size = ENTRY_MOST,
+					       .total_size = *m->unpacked,
+					       .any_path = m->maker->attest };
 	enum archive_reason reason = archive_open(data, len, &limits, &m->arena, &m->archive);
 	uint64_t total;
 

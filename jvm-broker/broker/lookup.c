@@ -210,7 +210,7 @@ static void companion_on_subject(void *arg, struct order_result *result)
 	order_done *next = lookup_end;
 
 	if (result_is_ok(result)) {
-		const bool rewritten = result_is_rewritten(result);
+		const bool rewritten = result_is_rewritten(result) || result->record->source == UPSTREAM_MERGED;
 
 		lookup_keep_subject(l, result);
 		/* Upstream's checksum may describe other bytes than those that are kept. */

@@ -46,6 +46,11 @@ bool maven_is_release(const char *path)
 	return file[version_len] == '.' || file[version_len] == '-';
 }
 
+bool maven_is_list(const char *path)
+{
+	return path_has_suffix(path, "/maven-metadata.xml") && !maven_is_snapshot(path);
+}
+
 static bool text_begins(const char *text, const char *start)
 {
 	return !strncasecmp(text, start, strlen(start));

@@ -76,10 +76,12 @@ static struct member_result member_attest(const struct jar_maker *maker, struct 
 	struct passes passes = hand->passes;
 
 	/* The class is served anyway, and a newer JVM may run it: verify it, but not against this JDK. */
-	if (passes.release < VERIFY_RELEASE_MAX)
-		passes.release = VERIFY_RELEASE_MAX;
-	if (result.newer)
+	if (result.newer) {
+		passes.release = verify_release_newer(c);
 		passes.universe = NULL;
+	} else if (passes.release < VERIFY_RELEASE_MAX) {
+		passes.release = VERIFY_RELEASE_MAX;
+	}
 	result.change = change_verify(&passes, content->octets, content->size, &hand->arena);
 	return result;
 }

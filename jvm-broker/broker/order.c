@@ -11,6 +11,7 @@
 
 #include "jvm-broker/broker/absent.h"
 #include "jvm-broker/broker/maven.h"
+#include "jvm-broker/broker/merge.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 
@@ -267,10 +268,17 @@ static void order_run_lookup(struct keel_worker_job *job)
 		order_look_up_name(o);
 }
 
+static bool order_needs_network(const struct order *o)
+{
+	const struct upstream *upstream = &o->site->upstream;
+
+	return upstream_is_remote(upstream, o->record.source) || (upstream->fetcher && merge_has_made(&o->record));
+}
+
 /* Opens the cached copy of a remote file, to revalidate it or to serve it while upstream is down. */
 static bool order_open_stale(struct order *o)
 {
-	if (order_recall(o) && upstream_is_remote(&o->site->upstream, o->record.source) && !order_open_cached(o))
+	if (order_recall(o) && order_needs_network(o) && !order_open_cached(o))
 		return true;
 	o->record = (struct cache_name){ .source = UPSTREAM_NO_SOURCE };
 	return false;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Notification of the end of a response that other code sends. For the thread of the request's event base. */
+/* What libevent's server lacks around a response that other code sends. For the thread of the request's event base. */
 #ifndef JVM_BROKER_BROKER_RESPONSE_H
 #define JVM_BROKER_BROKER_RESPONSE_H
 
@@ -12,5 +12,10 @@ struct evhttp_request;
  * call, if the client is gone or memory is short.
  */
 bool response_watch(struct evhttp_request *request, void (*ended)(void *arg), void *arg);
+/*
+ * Sends "100 Continue" ahead of the response, which restarts the client's read timeout. It sends nothing if the client
+ * is gone, or may mistake it for the response.
+ */
+void response_send_interim(struct evhttp_request *request);
 
 #endif

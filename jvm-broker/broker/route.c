@@ -12,6 +12,10 @@ const char *route_parse(const char *text, struct upstream_route *route)
 	size_t len = strcspn(group, BLANKS);
 	const char *repository = group + len + strspn(group + len, BLANKS);
 
+	if (len == 1 && *group == '*' && *repository) {
+		route->prefix[0] = '\0';
+		return repository;
+	}
 	/* "com.example.*" and "com/example/" mean "com.example". */
 	if (len > 1 && group[len - 1] == '*' && strchr("./", group[len - 2]))
 		len--;
@@ -49,10 +53,24 @@ bool routes_allow(const struct upstream_route *routes, size_t n, const char *pat
 	for (size_t i = 0; i < n; i++) {
 		const size_t len = strlen(routes[i].prefix);
 
-		if (len < longest || !route_matches(&routes[i], path))
+		if (!len || len < longest || !route_matches(&routes[i], path))
 			continue;
 		allowed = routes[i].source == source || (len == longest && allowed);
 		longest = len;
 	}
 	return allowed;
+}
+
+bool routes_reserve(const struct upstream_route *routes, size_t n, const char *path, size_t source)
+{
+	bool is_named = false;
+
+	for (size_t i = 0; i < n; i++) {
+		if (routes[i].source != source)
+			continue;
+		if (route_matches(&routes[i], path))
+			return false;
+		is_named = true;
+	}
+	return is_named;
 }

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -28,7 +29,9 @@
 #include "tools/lib/keel/web.h"
 
 #define SOCKETS_MOST 64
-#define SMALL 65536 /* octets: what is smaller is read, not mapped */
+#define PHRASE_MAX 600       /* bytes of a status line's reason */
+#define INTERIM_MAX_MS 15000 /* half of Gradle's read timeout */
+#define SMALL 65536          /* octets: what is smaller is read, not mapped */
 
 struct server {
 	struct event_base *base;
@@ -45,6 +48,7 @@ struct server {
 	struct site *site;
 	struct admission *admission;
 	uint64_t open;
+	struct timeval interim; /* between the interim responses to a request that waits */
 	bool stopping, console_tls;
 	void (*drained)(void *arg);
 	void *arg;
@@ -58,6 +62,7 @@ struct visit {
 	struct site *site; /* owned: a reference */
 	struct path path;
 	char client[64];
+	struct event *interim; /* owned; while it waits for its file */
 	const char *outcome;
 	int status;
 	uint64_t began; /* nanoseconds */
@@ -105,8 +110,8 @@ static void visit_on_ended(struct keel_http_response *response, bool sent)
 
 /* ---- answers ------------------------------------------------------------------------------------------------------------------------------- */
 
-/* Sends the body, which is freed; with HEAD only its length. */
-static void reply(struct visit *v, int status, const char *type, struct evbuffer *body)
+/* Sends the body, which is freed; with HEAD only its length. phrase: NULL for the usual one of the status. */
+static void reply_with_phrase(struct visit *v, int status, const char *phrase, const char *type, struct evbuffer *body)
 {
 	struct evkeyvalq *headers = evhttp_request_get_output_headers(v->request);
 	char length[24];
@@ -129,19 +134,32 @@ static void reply(struct visit *v, int status, const char *type, struct evbuffer
 		v->outcome = "broken off";
 		leave(v);
 	} else {
-		evhttp_send_reply(v->request, status, NULL, body);
+		evhttp_send_reply(v->request, status, phrase, body);
 	}
 	if (body)
 		evbuffer_free(body);
 }
 
+static void reply(struct visit *v, int status, const char *type, struct evbuffer *body)
+{
+	reply_with_phrase(v, status, NULL, type, body);
+}
+
+/* Maven and Gradle show the status line of an error, but not its body. */
 static void reply_text(struct visit *v, int status, const char *text, const char *more)
 {
+	const char *separator = *more ? ": " : "";
 	struct evbuffer *body = evbuffer_new();
+	char phrase[PHRASE_MAX];
 
 	if (body)
-		evbuffer_add_printf(body, "%s%s%s\n", text, *more ? ": " : "", more);
-	reply(v, status, "text/plain; charset=utf-8", body);
+		evbuffer_add_printf(body, "%s%s%s\n", text, separator, more);
+	snprintf(phrase, sizeof(phrase), "%s%s%s", text, separator, more);
+	/* The name of an entry can contain a line break. */
+	for (char *c = phrase; *c; c++)
+		if ((unsigned char)*c < ' ' || (unsigned char)*c > '~')
+			*c = '?';
+	reply_with_phrase(v, status, status == HTTP_NOTFOUND ? NULL : phrase, "text/plain; charset=utf-8", body);
 }
 
 static const char *type_of(const char *name)
@@ -230,6 +248,8 @@ static void on_ordered(void *arg, struct order_result *result)
 	struct order_result revoked = { ORDER_REVOKED };
 	struct evbuffer *body;
 
+	if (v->interim)
+		event_free(keel_take(v->interim));
 	if (v->server->central && order_status(result->outcome) == HTTP_OK &&
 	    central_revokes(v->server->central, result, &why)) {
 		revoked.why = keel_buffer_text(&why) ?: "";
@@ -312,12 +332,22 @@ static bool visit_is_admitted(const struct visit *v)
 	return v->server->central && central_authorizes(v->server->central, v->request);
 }
 
+static void visit_on_interim(evutil_socket_t fd, short what, void *arg)
+{
+	const struct visit *v = arg;
+
+	response_send_interim(v->request);
+}
+
 static void visit_order(struct visit *v)
 {
 	struct server *server = v->server;
 
 	switch (admission_ticket_get(server->admission, &v->ticket, v->client)) {
 	case KEEL_SHARE_GRANTED:
+		v->interim = event_new(server->base, -1, EV_PERSIST, visit_on_interim, v);
+		if (v->interim)
+			event_add(v->interim, &server->interim);
 		lookup_start(server->orders, v->site, &v->path, request_wants_revalidation(v->request), on_ordered, v);
 		break;
 	case KEEL_SHARE_EXCEEDED:
@@ -478,12 +508,15 @@ int server_reload_tls(struct server *server, struct keel_buffer *error)
 int server_new(struct event_base *base, const struct broker_settings *s, struct orders *orders, struct site *site,
 	       void (*drained)(void *arg), void *arg, struct server **out, struct keel_buffer *error)
 {
+	const uint64_t interim_ms = MIN(s->timeout * 1000 / 4, INTERIM_MAX_MS);
 	struct server *server = calloc(1, sizeof(*server));
 	int ret = 0;
 
 	if (!server)
 		return -ENOMEM;
 	*server = (struct server){ .base = base, .orders = orders, .drained = drained, .arg = arg };
+	server->interim =
+		(struct timeval){ .tv_sec = (time_t)(interim_ms / 1000), .tv_usec = (long)(interim_ms % 1000 * 1000) };
 	server->admission = admission_alloc(base);
 	server->plain = new_http(server, s->timeout);
 	server->secure = new_http(server, s->timeout);

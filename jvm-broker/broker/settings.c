@@ -49,7 +49,7 @@ static const struct keel_setting rows[] = {
 	{ "upstream.fallback", KEEL_SETTING_STRINGS, AT(fallback), "",
 	  .help = "Further directories or URLs, searched in order for a file that the earlier repositories do not have." },
 	{ "upstream.routes", KEEL_SETTING_STRINGS, AT(routes), "",
-	  .help = "Maven groups that only one repository is asked for, each as GROUP REPOSITORY; subgroups are included." },
+	  .help = "Maven groups that only one repository is asked for, each as GROUP REPOSITORY; subgroups are included. A remote repository that is named here is asked for no other group, if another one is left for those; the group * stands for them." },
 	{ "upstream.roots", KEEL_SETTING_STRINGS, AT(roots), "",
 	  .help = "Further directories that symbolic links in an upstream directory may lead to." },
 	{ "upstream.netrc", KEEL_SETTING_STRING, AT(netrc), "",

@@ -3,22 +3,20 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "jvm-broker/broker/checksum.h"
 #include "jvm-broker/broker/directory.h"
 #include "jvm-broker/broker/maven.h"
+#include "jvm-broker/broker/merge.h"
 #include "jvm-broker/broker/path.h"
 #include "tools/lib/keel/cleanup.h"
+#include "tools/lib/keel/log.h"
 #include "tools/lib/keel/number.h"
-
-#define SETTLED 2 /* seconds after which a file that changes gets another time */
 
 static size_t list_length(char *const *list)
 {
@@ -82,12 +80,24 @@ static int routes_init(struct upstream *u, char *const *texts, struct keel_buffe
 			keel_buffer_printf(
 				error,
 				"upstream.routes: the repository of %s is not in upstream.from or upstream.fallback",
-				route->prefix);
+				*route->prefix ? route->prefix : "*");
 			return -EINVAL;
 		}
 		keel_buffer_printf(id, "%s %zu\n", route->prefix, route->source);
 	}
 	return 0;
+}
+
+/* If every remote repository has routes, one of them is the public one, and only the group * could tell which. */
+static bool upstream_has_general_source(const struct upstream *u)
+{
+	for (size_t i = 0; i < u->routes_n; i++)
+		if (!*u->routes[i].prefix)
+			return true;
+	for (size_t i = 0; i < u->n; i++)
+		if (u->sources[i].remote && !routes_reserve(u->routes, u->routes_n, "", i))
+			return true;
+	return false;
 }
 
 int upstream_init(const struct broker_settings *s, struct upstream *u, struct keel_buffer *error)
@@ -120,6 +130,7 @@ int upstream_init(const struct broker_settings *s, struct upstream *u, struct ke
 	ret = routes_init(u, s->routes, &all, error);
 	if (ret)
 		return ret;
+	u->reserves = upstream_has_general_source(u);
 	u->from = u->sources[0].label;
 	digest_sha256(all.data, all.len, digest);
 	keel_hex_encode(digest, sizeof(digest), u->id);
@@ -140,22 +151,39 @@ void upstream_exit(struct upstream *u)
 	fetcher_free(&u->fetcher);
 }
 
-static void stat_validator(const struct stat *st, char validator[CACHE_VALIDATOR_MOST])
+/* A directory has no outage, and holds the site's own files, which often belong to no group. */
+bool upstream_is_asked(const struct upstream *u, size_t source, const char *name)
 {
-	snprintf(validator, CACHE_VALIDATOR_MOST,
-		 "F%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%ld.%" PRIu64 ".%ld", (uint64_t)st->st_dev,
-		 (uint64_t)st->st_ino, (uint64_t)st->st_size, (uint64_t)st->st_mtim.tv_sec, st->st_mtim.tv_nsec,
-		 (uint64_t)st->st_ctim.tv_sec, st->st_ctim.tv_nsec);
+	if (u->reserves && u->sources[source].remote && routes_reserve(u->routes, u->routes_n, name, source))
+		return false;
+	return routes_allow(u->routes, u->routes_n, name, source);
+}
+
+void upstream_log_reserved(const struct upstream *u)
+{
+	for (size_t i = 0; i < u->n; i++)
+		if (!upstream_is_asked(u, i, ""))
+			keel_log(KEEL_LOG_NOTICE, "asking a repository only for its groups in upstream.routes",
+				 "repository", u->sources[i].label, NULL);
 }
 
 int upstream_check(const struct upstream *u, const char *name, const struct cache_name *record, bool fresh)
 {
+	struct merge_plan plan;
+
+	if (merge_is_needed(u, name, &plan))
+		return merge_check(&plan, record, fresh);
+	if (merge_has_made(record))
+		return -ESTALE;
 	for (size_t i = 0; i < u->n; i++) {
 		char validator[CACHE_VALIDATOR_MOST];
 		struct stat st;
 		int fd;
 
 		if (!routes_allow(u->routes, u->routes_n, name, i))
+			continue;
+		/* A release stays with its repository if that is no longer asked for the group. */
+		if (record->source != i && !upstream_is_asked(u, i, name))
 			continue;
 		if (u->sources[i].remote) {
 			if (!fresh || record->source == i)
@@ -168,8 +196,8 @@ int upstream_check(const struct upstream *u, const char *name, const struct cach
 		if (fd < 0)
 			return -ESTALE;
 		close(fd);
-		stat_validator(&st, validator);
-		return record->source == i && !strcmp(validator, record->validator) ? 0 : -ESTALE;
+		directory_validator(&st, validator);
+		return record->source == i && *validator && !strcmp(validator, record->validator) ? 0 : -ESTALE;
 	}
 	return -ENOENT;
 }
@@ -247,9 +275,7 @@ static void local_fetch(const struct upstream *u, const struct upstream_source *
 		return;
 	close(fd);
 	request->modified = st.st_mtim.tv_sec < 0 ? 0 : (uint64_t)st.st_mtim.tv_sec;
-	/* A file that was just written may change again without getting a new timestamp. */
-	if (st.st_mtim.tv_sec + SETTLED < time(NULL))
-		stat_validator(&st, request->validator);
+	directory_validator(&st, request->validator);
 }
 
 static const char *source_url(const struct upstream_source *source, const char *name, const char *suffix,
@@ -382,7 +408,7 @@ int upstream_get_from(const struct upstream *u, uint32_t index, struct upstream_
 
 	if (!request.url)
 		return -ENOMEM;
-	if (d->record->source == index)
+	if (d->record->source == index && !merge_has_made(d->record))
 		memcpy(request.validator, d->record->validator, sizeof(request.validator));
 	source_fetch(u, source, &request, 1, d->cancel);
 	d->retry_after = request.retry_after;
@@ -407,16 +433,28 @@ uint32_t upstream_find_source(const struct upstream *u, const char *label, const
 	return UPSTREAM_NO_SOURCE;
 }
 
-int upstream_get(const struct upstream *u, struct upstream_download *d, struct keel_buffer *error)
+/* Only "not found" moves on: an outage of a private repository must not let a public one supply its names. */
+static int upstream_get_first(const struct upstream *u, struct upstream_download *d, struct keel_buffer *error)
 {
 	int ret = -ENOENT;
 
-	d->mismatch = DIGEST_KINDS;
-	/* Only "not found" moves on: an outage of a private repository must not let a public one supply its names. */
 	for (uint32_t i = 0; i < u->n && ret == -ENOENT; i++)
-		if (routes_allow(u->routes, u->routes_n, d->name, i))
+		if (upstream_is_asked(u, i, d->name))
 			ret = upstream_get_from(u, i, d, error);
-	if (ret || !u->checksums || checksum_kind(d->name) != DIGEST_KINDS)
+	return ret;
+}
+
+int upstream_get(const struct upstream *u, struct upstream_download *d, struct keel_buffer *error)
+{
+	struct merge_plan plan;
+	int ret;
+
+	d->mismatch = DIGEST_KINDS;
+	if (merge_is_needed(u, d->name, &plan))
+		ret = merge_get(u, &plan, d, error);
+	else
+		ret = upstream_get_first(u, d, error);
+	if (ret || !u->checksums || checksum_kind(d->name) != DIGEST_KINDS || d->record->source == UPSTREAM_MERGED)
 		return ret;
 	return checksums_fetch(u, &u->sources[d->record->source], d, error);
 }

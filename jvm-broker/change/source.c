@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "jvm-broker/archive/jar.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define DEPTH_MAX 100 /* folders in folders */
@@ -105,6 +106,8 @@ static int add_entries(struct sources *s, uint32_t source)
 	for (uint32_t i = 0; i < a->n && !ret; i++) {
 		if (!archive_entry_ends(&a->entries[i], ".class"))
 			continue;
+		if (s->as_loader && !archive_entry_is_class(&a->entries[i]))
+			continue;
 		if (s->only) {
 			free(name);
 			name = strndup(a->entries[i].name, a->entries[i].name_len);
@@ -158,8 +161,11 @@ static int add_file(struct sources *s, const char *path, bool from_folder)
 		return 0;
 	}
 	if (source.is_archive) {
+		struct archive_limits limits = archive_limits_usual;
+
+		limits.any_path = s->as_loader;
 		s->archives++;
-		reason = archive_open(source.data, source.size, NULL, &s->arena, &source.archive);
+		reason = archive_open(source.data, source.size, &limits, &s->arena, &source.archive);
 		if (reason) {
 			complain(s, path, archive_reason_text(reason), archive_reason_counter(reason));
 			s->archives_refused[reason]++;

@@ -30,6 +30,7 @@ struct sources {
 	size_t units_n, units_room;
 	source_complaint *complain; /* NULL: nobody is told */
 	const char *only;        /* a pattern that the path of a file or the name of an entry must match; NULL = none */
+	bool as_loader;          /* take the entries that a class loader can read, as the broker does in attest mode */
 	struct keel_arena arena; /* directories of archives */
 	uint64_t archives, archives_refused[ARCHIVE_REASONS_N];
 	uint64_t unread; /* operands and files that could not be opened */

@@ -132,4 +132,11 @@ enum verify_reason verify_class(const struct classfile *c, const struct verify_o
  * of two octets before them. 0 or -errno. */
 int verify_canonical(const struct verify_verdict *verdict, struct keel_arena *arena, struct keel_buffer *out);
 
+/* The release for verifying a class that only a newer JVM than the target loads: its version alone is then no fault. */
+static inline unsigned verify_release_newer(const struct classfile *c)
+{
+	return c->major > VERIFY_MAJOR_OFFSET + VERIFY_RELEASE_MAX ? c->major - VERIFY_MAJOR_OFFSET
+								   : VERIFY_RELEASE_MAX;
+}
+
 #endif

@@ -184,20 +184,20 @@ static void put_obligation(struct keel_buffer *out, const struct verify_obligati
 }
 
 static void put_result(struct keel_buffer *out, const struct classfile *c, const struct discharge_result *r,
-		       const struct job *job, const struct verify_watch *states)
+		       const struct job *job, bool discharged, const struct verify_watch *states)
 {
 	keel_buffer_printf(out, ": version %u.%u, ", c->major, c->minor);
 	text_escaped(out, classfile_name_of(c, c->this_class));
-	keel_buffer_puts(out, r->n                       ? " is unsound\n"
-			      : job->profile->discharges ? " is sound\n"
-							 : " is sound if its obligations hold\n");
+	keel_buffer_puts(out, r->n         ? " is unsound\n"
+			      : discharged ? " is sound\n"
+					   : " is sound if its obligations hold\n");
 	if (!profile_is_confirmed(c, r))
 		keel_buffer_printf(out,
 				   "  HotSpot 17 rejects versions above %d; verified by the rules of version %d.\n",
 				   VERIFY_CONFIRMED, VERIFY_CONFIRMED);
 	for (uint32_t i = 0; i < r->n; i++)
 		put_failure(out, c, &r->failures[i], states ? &states[i] : NULL);
-	if (job->given->quiet || job->profile->discharges || !r->verdict.obligations_n)
+	if (job->given->quiet || discharged || !r->verdict.obligations_n)
 		return;
 	keel_buffer_puts(out, "  Obligations (each named class must meet its condition):\n");
 	for (uint32_t i = 0; i < r->verdict.obligations_n; i++) {
@@ -214,6 +214,7 @@ static void explain(struct sweep_worker *w, const struct sweep_class *class)
 	struct verify_watch *states = NULL;
 	enum classfile_reason unread;
 	enum verify_reason refused;
+	struct profile_rules rules;
 	struct discharge_result r;
 	struct classfile c;
 	uint32_t where = 0;
@@ -229,7 +230,8 @@ static void explain(struct sweep_worker *w, const struct sweep_class *class)
 	}
 	if (classfile_is_module_info(&c))
 		return; /* a module-info is nothing to verify */
-	refused = profile_judge(job->profile, &counts->scratch, &c, &w->arena, &r);
+	rules = profile_select(job->profile, class->release, &c);
+	refused = profile_judge(job->profile, &rules, &counts->scratch, &c, &w->arena, &r);
 	if (refused) {
 		counts->refused++;
 		sweep_put_name(&w->out, class);
@@ -242,8 +244,8 @@ static void explain(struct sweep_worker *w, const struct sweep_class *class)
 		return;
 	sweep_put_name(&w->out, class);
 	if (r.n)
-		states = state_look(&c, &job->profile->options, &r, &w->arena);
-	put_result(&w->out, &c, &r, job, states);
+		states = state_look(&c, &rules.options, &r, &w->arena);
+	put_result(&w->out, &c, &r, job, rules.discharges, states);
 	state_free(states, r.n);
 }
 

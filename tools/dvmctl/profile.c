@@ -65,14 +65,26 @@ void profile_free(struct profile *profile)
 		classpath_free(&profile->classpath);
 }
 
-enum verify_reason profile_judge(struct profile *profile, struct universe_scratch **scratch, const struct classfile *c,
-				 struct keel_arena *arena, struct discharge_result *out)
+struct profile_rules profile_select(const struct profile *profile, unsigned release, const struct classfile *c)
 {
-	if (!profile->discharges)
-		return discharge_class(c, &profile->options, NULL, NULL, arena, out);
+	struct profile_rules rules = { .options = profile->options, .discharges = profile->discharges };
+
+	if (release > profile->options.release) {
+		rules.options.release = verify_release_newer(c);
+		rules.discharges = false;
+	}
+	return rules;
+}
+
+enum verify_reason profile_judge(struct profile *profile, const struct profile_rules *rules,
+				 struct universe_scratch **scratch, const struct classfile *c, struct keel_arena *arena,
+				 struct discharge_result *out)
+{
+	if (!rules->discharges)
+		return discharge_class(c, &rules->options, NULL, NULL, arena, out);
 	if (!*scratch)
 		*scratch = classpath_scratch(&profile->classpath);
 	if (!*scratch)
 		return VERIFY_REASON_MEMORY;
-	return discharge_class(c, &profile->options, &profile->classpath.universe, *scratch, arena, out);
+	return discharge_class(c, &rules->options, &profile->classpath.universe, *scratch, arena, out);
 }

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "jvm-broker/archive/jar.h"
 #include "tools/dvmctl/progress.h"
 #include "tools/dvmctl/text.h"
 #include "tools/lib/keel/cleanup.h"
@@ -62,7 +63,10 @@ static void visit(struct worker *worker, const struct unit *unit)
 		const struct archive_entry *e = &source->archive.entries[unit->entry];
 		const enum archive_reason reason =
 			archive_read(&source->archive, e, worker->inflater, &worker->w.arena, &class.octets);
+		struct archive_part part;
 
+		archive_part(&source->archive, e, &part);
+		class.release = part.release;
 		class.entry = e->name;
 		class.entry_len = e->name_len;
 		class.len = e->size;

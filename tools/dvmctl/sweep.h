@@ -10,6 +10,7 @@ struct sweep_class {
 	const char *path;  /* of the file or archive */
 	const char *entry; /* its name in the archive; NULL: it is a file */
 	uint32_t entry_len;
+	unsigned release; /* N below META-INF/versions/N, else 0 */
 	const uint8_t *octets;
 	size_t len;
 };

@@ -213,6 +213,7 @@ static void verify(struct sweep_worker *w, const struct sweep_class *class)
 	struct counts *counts = w->state;
 	enum classfile_reason unread;
 	enum verify_reason refused;
+	struct profile_rules rules;
 	struct discharge_result r;
 	struct classfile c;
 
@@ -227,24 +228,25 @@ static void verify(struct sweep_worker *w, const struct sweep_class *class)
 		counts->unread[CLASSFILE_REASON_NONE]--;
 		return;
 	}
-	refused = profile_judge(job->profile, &counts->scratch, &c, &w->arena, &r);
+	rules = profile_select(job->profile, class->release, &c);
+	refused = profile_judge(job->profile, &rules, &counts->scratch, &c, &w->arena, &r);
 	counts->refused[refused]++;
 	if (refused) {
 		refuse(w, class, verify_reason_counter(refused), verify_reason_text(refused));
 		return;
 	}
-	count(counts, &c, &r, job->profile->discharges);
+	count(counts, &c, &r, rules.discharges);
 	if (!r.n && !lists_sound(job->given, class))
 		return;
 	if (job->given->json) {
-		struct verify_watch *states = r.n ? state_look(&c, &job->profile->options, &r, &w->arena) : NULL;
+		struct verify_watch *states = r.n ? state_look(&c, &rules.options, &r, &w->arena) : NULL;
 
 		sweep_begin_json(&w->out, class);
 		result_json(&w->out, &c, &r, states);
 		state_free(states, r.n);
 	} else {
 		sweep_put_name(&w->out, class);
-		result_text(&w->out, &c, &r, job->profile->discharges);
+		result_text(&w->out, &c, &r, rules.discharges);
 	}
 }
 
@@ -312,7 +314,7 @@ static int finish(const struct given *given, const struct sources *sources, cons
 			"%" PRIu64
 			" are above version %d, which HotSpot 17 rejects; verified by the rules of version %d\n",
 			counts->unconfirmed, VERIFY_CONFIRMED, VERIFY_CONFIRMED);
-	if (counts->open && !given->json && !given->quiet)
+	if (counts->open && !given->class_path && !given->json && !given->quiet)
 		keel_buffer_puts(&out, "To check the obligations, add --class-path JDK/lib/modules[:JAR]...\n");
 	if (result->error || fputs(keel_buffer_text(&out), stdout) == EOF || fflush(stdout)) {
 		fprintf(stderr, "dvmctl: %s\n", strerror(result->error ? -result->error : EIO));
@@ -335,6 +337,7 @@ int run_class_verify(const struct given *given, char **operands, int n)
 	struct sweep_result result;
 
 	sources_init(&sources, given->only, progress_complain);
+	sources.as_loader = true;
 	if (status != EXIT_DONE)
 		return status;
 	for (int i = 0; i < n; i++)

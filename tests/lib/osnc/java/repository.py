@@ -15,6 +15,13 @@ def response(status, body=b"", *headers):
 	return "\r\n".join(head).encode() + body
 
 
+def versions_xml(*versions, updated="20260101000000"):
+	"""The maven-metadata.xml of org.example:a."""
+	items = "".join(f"<version>{version}</version>" for version in versions)
+	return (f"<metadata><groupId>org.example</groupId><artifactId>a</artifactId><versioning><versions>{items}</versions>"
+		f"<lastUpdated>{updated}</lastUpdated></versioning></metadata>").encode()
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
 	def log_message(self, *words):
 		pass
