@@ -90,6 +90,19 @@ static bool entry_is_renamed_class(const struct jar_maker *maker, const struct a
 	       !archive_java_finds_end(content->octets, content->size);
 }
 
+/* The link checks may have inflated it already. */
+static enum archive_reason hand_read(struct hand *h, const struct archive_entry *e, struct entry_content *out)
+{
+	const struct making *m = h->m;
+	const uint8_t *known = m->has_classpath ? classpath_content(&m->classpath, (uint32_t)(e - m->entries)) : NULL;
+
+	if (!known)
+		return entry_read(&h->entry, &m->archive, e, out);
+	keel_arena_reset(&h->entry.arena);
+	*out = (struct entry_content){ .octets = known, .size = e->size };
+	return ARCHIVE_REASON_NONE;
+}
+
 static int work_on(struct hand *h, const struct archive_entry *e, const struct archive_part *part, struct piece *piece)
 {
 	const struct jar_maker *maker = h->m->maker;
@@ -102,7 +115,7 @@ static int work_on(struct hand *h, const struct archive_entry *e, const struct a
 		piece->event = NESTED;
 		return 0;
 	}
-	piece->reason = entry_read(&h->entry, &h->m->archive, e, &content);
+	piece->reason = hand_read(h, e, &content);
 	if (piece->reason) {
 		piece->event = REFUSED;
 		return 0;

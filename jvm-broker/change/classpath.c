@@ -16,12 +16,15 @@
 #define MANIFEST "META-INF/MANIFEST.MF"
 #define INFO "module-info.class"
 
-#define LAYER_NAMES_MAX (16u << 20) /* bytes of a jar's names; a layer that has held more is not kept */
+#define LAYER_NAMES_MAX (16u << 20)   /* bytes of a jar's names; a layer that has held more is not kept */
+#define LAYER_CONTENT_MAX (32u << 20) /* bytes of a jar's classes that need not be inflated again */
 
 struct classpath_layer {
 	SLIST_ENTRY(classpath_layer) link;
 	const struct classpath_base *base;
 	struct universe_builder builder;
+	struct keel_arena arena;  /* for the contents */
+	const uint8_t **contents; /* by entry of the jar; NULL without one */
 };
 
 struct classpath_layers {
@@ -33,8 +36,9 @@ struct building {
 	unsigned release; /* of Java */
 	struct universe_builder builder;
 	struct archive_inflater *inflater;
-	struct keel_arena arena;     /* for one class */
-	struct keel_arena selection; /* for one archive */
+	struct keel_arena arena;       /* for one class */
+	struct keel_arena selection;   /* for one archive */
+	struct classpath_layer *layer; /* keeps the content of classes; NULL = none */
 };
 
 /* A class or module-info of an archive, as a loader comes by it */
@@ -57,14 +61,17 @@ static bool is_info(const struct archive_part *part)
 /* Is it a class? Then it is read. */
 static bool read_item(struct building *b, const struct archive *a, const struct archive_entry *e, struct item *out)
 {
-	const uint8_t *content;
+	const bool keeps = b->layer && keel_arena_used(&b->layer->arena) + e->size <= LAYER_CONTENT_MAX;
+	const uint8_t *content = NULL;
 
 	archive_part(a, e, &out->part);
 	if (e->reason || out->part.role != ARCHIVE_ROLE_CLASS)
 		return false;
 	keel_arena_reset(&b->arena);
-	out->readable = !archive_read(a, e, b->inflater, &b->arena, &content) &&
+	out->readable = !archive_read(a, e, b->inflater, keeps ? &b->layer->arena : &b->arena, &content) &&
 			!classfile_parse(content, e->size, &b->arena, &out->c, NULL);
+	if (keeps)
+		b->layer->contents[e - a->entries] = content;
 	return true;
 }
 
@@ -311,6 +318,7 @@ unsigned classpath_release(const char *path)
 static void layer_free(struct classpath_layer *layer)
 {
 	universe_builder_free(&layer->builder);
+	keel_arena_free(&layer->arena);
 	free(layer);
 }
 
@@ -330,6 +338,7 @@ static struct classpath_layer *layer_get(const struct classpath_base *base)
 	if (!layer)
 		return NULL;
 	layer->base = base;
+	keel_arena_init(&layer->arena, 0);
 	universe_layer_init(&base->builder, &layer->builder);
 	return layer;
 }
@@ -343,6 +352,8 @@ static void layer_put(struct classpath_layer *layer)
 		return;
 	}
 	universe_layer_clear(&base->builder, &layer->builder);
+	keel_arena_reset(&layer->arena);
+	layer->contents = NULL;
 	pthread_mutex_lock(&base->idle->lock);
 	SLIST_INSERT_HEAD(&base->idle->list, layer, link);
 	pthread_mutex_unlock(&base->idle->lock);
@@ -417,6 +428,10 @@ static int layer_add(struct classpath_layer *layer, const struct archive *jar)
 
 	assert(jar->kind == ARCHIVE_ZIP);
 	b.builder = layer->builder;
+	b.layer = layer;
+	layer->contents = keel_arena_zeroed(&layer->arena, jar->n + 1u, sizeof(*layer->contents));
+	if (!layer->contents)
+		err = -ENOMEM;
 	if (!err)
 		err = add_archive(&b, jar, last);
 	layer->builder = b.builder;
@@ -442,4 +457,9 @@ int classpath_extend(const struct classpath_base *base, const struct archive *ja
 	keel_buffer_init(&out->octets, 0);
 	classpath_init(out, layer);
 	return 0;
+}
+
+const uint8_t *classpath_content(const struct classpath *c, uint32_t entry)
+{
+	return c->layer && c->layer->contents ? c->layer->contents[entry] : NULL;
 }

@@ -41,5 +41,7 @@ int classpath_base_open(const char *path, unsigned release, const uint8_t salt[U
 void classpath_base_free(struct classpath_base *base);
 /* The base, which must outlive it, and a jar (may be NULL) behind it; any thread. 0 or -errno; then there is nothing to free. */
 int classpath_extend(const struct classpath_base *base, const struct archive *jar, struct classpath *out);
+/* The content of the jar's entry with that index, if classpath_extend has kept it; else NULL. */
+const uint8_t *classpath_content(const struct classpath *c, uint32_t entry);
 
 #endif
