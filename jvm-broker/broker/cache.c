@@ -371,11 +371,13 @@ int cache_visit(struct cache *c, uint64_t since, cache_visitor *visit, void *arg
 	return walk(c->objects, object_visit, &(struct object_visit){ .since = since, .visit = visit, .arg = arg });
 }
 
-static int write_object(int fd, const void *octets, size_t len, const char *report, struct cached *out)
+static int write_object(int fd, const void *octets, size_t len, struct digest_memo *memo, const char *report,
+			struct cached *out)
 {
 	struct tail tail = { .size = len, .report = strlen(report) };
-	int ret = digest_all(octets, len, &tail.digests) ?: keel_disk_write(fd, octets, len);
+	int ret = digest_rest(octets, len, memo) ?: keel_disk_write(fd, octets, len);
 
+	tail.digests = memo->digests;
 	memcpy(tail.magic, MAGIC, sizeof(tail.magic));
 	ret = ret ?: keel_disk_write(fd, report, tail.report) ?: keel_disk_write(fd, &tail, sizeof(tail));
 	if (!ret && fsync(fd))
@@ -386,6 +388,12 @@ static int write_object(int fd, const void *octets, size_t len, const char *repo
 
 int cache_keep(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], const void *octets, size_t len,
 	       const char *report, struct cached *out)
+{
+	return cache_keep_with_memo(c, key, octets, len, &(struct digest_memo){ 0 }, report, out);
+}
+
+int cache_keep_with_memo(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], const void *octets, size_t len,
+			 struct digest_memo *memo, const char *report, struct cached *out)
 {
 	char fresh[32], name[NAMED + 1];
 	KEEL_AUTO_CLOSE int fd = begin(c, fresh);
@@ -398,7 +406,7 @@ int cache_keep(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], const void
 		return -errno;
 	place(key, name);
 	replaces = !fstatat(c->objects, name, &old, 0);
-	ret = write_object(fd, octets, len, report, &object) ?: name_it(c, fresh, c->objects, name, true);
+	ret = write_object(fd, octets, len, memo, report, &object) ?: name_it(c, fresh, c->objects, name, true);
 	if (ret) {
 		unlinkat(c->fresh, fresh, 0);
 		return ret;

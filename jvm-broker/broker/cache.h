@@ -51,6 +51,9 @@ int cache_visit(struct cache *c, uint64_t since, cache_visitor *visit, void *arg
 /* Keeps octets and a report, on disk when it returns, and opens them. May make room for it. 0 or -errno. */
 int cache_keep(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], const void *octets, size_t len,
 	       const char *report, struct cached *out);
+/* The same for a caller that has some of the digests. */
+int cache_keep_with_memo(struct cache *c, const uint8_t key[DIGEST_SHA256_LEN], const void *octets, size_t len,
+			 struct digest_memo *memo, const char *report, struct cached *out);
 /* Appends the report. 0 or -errno. */
 int cached_report(const struct cached *object, struct keel_buffer *out);
 void cached_close(struct cached *object);

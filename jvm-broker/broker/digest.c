@@ -23,20 +23,32 @@ const char *digest_suffix(enum digest_kind kind)
 	return rows[kind].suffix;
 }
 
-int digest_one(const void *data, size_t len, enum digest_kind kind, struct digests *out)
+int digest_one(const void *data, size_t len, enum digest_kind kind, struct digest_memo *memo)
 {
-	return EVP_Digest(data, len, out->of[kind], NULL, rows[kind].function(), NULL) ? 0 : -ENOMEM;
+	if (memo->known >> kind & 1)
+		return 0;
+	if (!EVP_Digest(data, len, memo->digests.of[kind], NULL, rows[kind].function(), NULL))
+		return -ENOMEM;
+	memo->known |= 1u << kind;
+	return 0;
+}
+
+int digest_rest(const void *data, size_t len, struct digest_memo *memo)
+{
+	for (enum digest_kind kind = 0; kind < DIGEST_KINDS; kind++)
+		if (digest_one(data, len, kind, memo))
+			return -ENOMEM;
+	return 0;
 }
 
 int digest_all(const void *data, size_t len, struct digests *out)
 {
-	struct digests digests = { 0 };
+	struct digest_memo memo = { 0 };
+	const int ret = digest_rest(data, len, &memo);
 
-	for (size_t i = 0; i < DIGEST_KINDS; i++)
-		if (digest_one(data, len, i, &digests))
-			return -ENOMEM;
-	*out = digests;
-	return 0;
+	if (!ret)
+		*out = memo.digests;
+	return ret;
 }
 
 void digest_sha256(const void *data, size_t len, uint8_t out[DIGEST_SHA256_LEN])

@@ -27,10 +27,18 @@ struct digests {
 	uint8_t of[DIGEST_KINDS][DIGEST_MOST];
 };
 
+/* The digests of one content, each computed when it is first needed. Zero it to begin. */
+struct digest_memo {
+	struct digests digests;
+	unsigned known; /* a bit for each enum digest_kind */
+};
+
 /* ".sha1" */
 const char *digest_suffix(enum digest_kind kind);
-/* One of them; the others stay as they are. 0 or -ENOMEM. */
-int digest_one(const void *data, size_t len, enum digest_kind kind, struct digests *out);
+/* Computes one of them, unless it is known. 0 or -ENOMEM. */
+int digest_one(const void *data, size_t len, enum digest_kind kind, struct digest_memo *memo);
+/* The same for all. */
+int digest_rest(const void *data, size_t len, struct digest_memo *memo);
 /* All of them. 0 or -ENOMEM. */
 int digest_all(const void *data, size_t len, struct digests *out);
 /* SHA-256 alone */

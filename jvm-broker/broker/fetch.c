@@ -19,6 +19,7 @@
 #define REDIRECTS_MAX 10
 #define IDLE_MAX 16 /* connection pools that are kept between downloads */
 #define POLL_MS 200
+#define RECEIVE_SIZE (256 << 10)
 #define RETRY_AFTER_MAX 86400
 
 struct fetcher {
@@ -117,6 +118,7 @@ static int transfer_configure(struct transfer *t, const struct fetcher *f)
 	SET(URL, t->request->url);
 	SET(PRIVATE, t);
 	SET(NOSIGNAL, 1L);
+	SET(BUFFERSIZE, (long)RECEIVE_SIZE);
 	SET(ERRORBUFFER, t->message);
 	SET(USERAGENT, "jvm-broker/" OSNC_VERSION);
 	SET(PROTOCOLS_STR, "http,https");

@@ -368,7 +368,8 @@ static int order_keep_release(struct order *o, const uint8_t *data, size_t len, 
 			 "path", o->path.name, NULL);
 		return 0;
 	}
-	ret = releases_keep(o->all->releases, &o->site->upstream, o->path.name, &o->record, data, len);
+	ret = releases_keep(o->all->releases, &o->site->upstream, o->path.name, &o->record, data, len,
+			    &o->download.memo);
 	if (ret == -EEXIST)
 		return order_refuse_replaced(o, why);
 	if (ret)
@@ -413,7 +414,10 @@ static int order_build(struct order *o, const uint8_t *data, size_t len, struct 
 	char name[PATH_MOST + 2];
 	int ret;
 
-	digest_sha256(data, len, o->record.input);
+	ret = digest_one(data, len, DIGEST_SHA256, &o->download.memo);
+	if (ret)
+		return ret;
+	memcpy(o->record.input, o->download.memo.digests.of[DIGEST_SHA256], DIGEST_SHA256_LEN);
 	if (order_is_replaced(o))
 		return order_refuse_replaced(o, why);
 	o->record.product = product_classify(o->site, &unpacker, &o->path, data, len);
@@ -451,7 +455,7 @@ static void order_run_build(struct keel_worker_job *job)
 	if (!o->is_kept && fstat(fd, &st))
 		data = MAP_FAILED;
 	else if (st.st_size)
-		data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+		data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE | MAP_POPULATE, fd, 0);
 	ret = data == MAP_FAILED ? -errno : order_build(o, data, (size_t)st.st_size, &why);
 	if (data != MAP_FAILED && st.st_size)
 		munmap((void *)data, (size_t)st.st_size);

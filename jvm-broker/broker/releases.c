@@ -145,7 +145,7 @@ static bool releases_have_capacity(struct releases *releases, const char *path, 
 }
 
 int releases_keep(struct releases *releases, const struct upstream *upstream, const char *path,
-		  const struct cache_name *record, const uint8_t *data, size_t len)
+		  const struct cache_name *record, const uint8_t *data, size_t len, struct digest_memo *memo)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer description = { 0 };
 	KEEL_CLEANUP(cached_close) struct cached object = { .fd = -1 };
@@ -161,9 +161,10 @@ int releases_keep(struct releases *releases, const struct upstream *upstream, co
 	pthread_mutex_lock(&releases->locks[key[0] % LOCKS]);
 	ret = release_check_first(releases, upstream, path, record, &kept_size);
 	if (!ret && !kept_size && !releases_have_capacity(releases, path, len))
-		len = 0;
-	if (!ret)
-		ret = cache_keep(releases->cache, key, data, len, keel_buffer_text(&description), &object);
+		ret = cache_keep(releases->cache, key, data, 0, keel_buffer_text(&description), &object);
+	else if (!ret)
+		ret = cache_keep_with_memo(releases->cache, key, data, len, memo, keel_buffer_text(&description),
+					   &object);
 	pthread_mutex_unlock(&releases->locks[key[0] % LOCKS]);
 	releases_publish_size(releases);
 	return ret;

@@ -29,7 +29,7 @@ void release_close(struct release *release);
 bool release_is_intact(const struct release *release);
 /* Keeps a download durably. -EEXIST: the release has other first bytes. */
 int releases_keep(struct releases *releases, const struct upstream *upstream, const char *path,
-		  const struct cache_name *record, const uint8_t *data, size_t len);
+		  const struct cache_name *record, const uint8_t *data, size_t len, struct digest_memo *memo);
 /* Appends the paths at or below prefix ("" for all) that were requested since that time, each with its NUL. */
 int releases_list(struct releases *releases, const char *prefix, uint64_t since, struct keel_buffer *paths);
 /* Forgets the releases at or below prefix, and counts them. */

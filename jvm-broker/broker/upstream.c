@@ -301,7 +301,7 @@ static void source_fetch(const struct upstream *u, const struct upstream_source 
 			local_fetch(u, source, &requests[i]);
 }
 
-static int download_digest(const struct upstream_download *d, enum digest_kind kind, struct digests *digests)
+static int download_digest(struct upstream_download *d, enum digest_kind kind)
 {
 	struct stat st;
 	void *data;
@@ -310,11 +310,11 @@ static int download_digest(const struct upstream_download *d, enum digest_kind k
 	if (fstat(d->fd, &st))
 		return -errno;
 	if (!st.st_size)
-		return digest_one("", 0, kind, digests);
-	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, d->fd, 0);
+		return digest_one("", 0, kind, &d->memo);
+	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE | MAP_POPULATE, d->fd, 0);
 	if (data == MAP_FAILED)
 		return -errno;
-	ret = digest_one(data, (size_t)st.st_size, kind, digests);
+	ret = digest_one(data, (size_t)st.st_size, kind, &d->memo);
 	munmap(data, (size_t)st.st_size);
 	return ret;
 }
@@ -328,8 +328,6 @@ static bool checksum_is_absent(const struct fetch_request *r)
 static int checksums_compare(struct upstream_download *d, const struct fetch_request *requests,
 			     const enum digest_kind *kinds, size_t n)
 {
-	struct digests digests;
-
 	for (size_t i = 0; i < n; i++) {
 		char hex[2 * DIGEST_MOST + 1];
 		enum checksum_result result;
@@ -337,10 +335,10 @@ static int checksums_compare(struct upstream_download *d, const struct fetch_req
 
 		if (requests[i].result)
 			continue;
-		ret = download_digest(d, kinds[i], &digests);
+		ret = download_digest(d, kinds[i]);
 		if (ret)
 			return ret;
-		digest_text_of(&digests, kinds[i], hex);
+		digest_text_of(&d->memo.digests, kinds[i], hex);
 		result = checksum_compare((const char *)requests[i].buffer->data, requests[i].buffer->len, hex);
 		if (result == CHECKSUM_MATCH)
 			d->record->checksums |= 1u << kinds[i];

@@ -38,6 +38,7 @@ struct upstream_download {
 	enum digest_kind mismatch; /* out: an upstream checksum that does not match, or DIGEST_KINDS */
 	unsigned retry_after;      /* out: seconds, with -EBUSY */
 	bool checksum_failed; /* out: for a file other than an archive, upstream neither sent nor denied a checksum */
+	struct digest_memo memo; /* of the content */
 };
 
 /* Returns 0, or -errno with error. Call upstream_exit in either case. */
