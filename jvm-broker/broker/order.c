@@ -17,30 +17,6 @@
 
 #define WHY_MOST 512
 
-static const struct {
-	int status;
-	const char *counter, *text;
-} outcomes[] = {
-#define X(name, status, counter, text) { status, counter, text },
-	ORDER_OUTCOMES(X)
-#undef X
-};
-
-int order_status(enum order_outcome outcome)
-{
-	return outcomes[outcome].status;
-}
-
-const char *order_counter(enum order_outcome outcome)
-{
-	return outcomes[outcome].counter;
-}
-
-const char *order_text(enum order_outcome outcome)
-{
-	return outcomes[outcome].text;
-}
-
 /* An order runs in up to three steps: cache lookup (worker), download (download thread), build (worker). */
 struct order {
 	struct keel_worker_job job;
@@ -86,38 +62,9 @@ static void order_settle(struct order *o, enum order_outcome outcome)
 	o->pending = false;
 }
 
-static enum order_outcome outcome_of_error(int error)
-{
-	switch (-error) {
-	case ENOENT:
-		return ORDER_MISSING;
-	case EBADMSG:
-		return ORDER_UNREADABLE;
-	case EKEYREJECTED:
-		return ORDER_CORRUPT;
-	case ENOEXEC:
-		return ORDER_REJECTED;
-	case EEXIST:
-		return ORDER_REPLACED;
-	case EFBIG:
-		return ORDER_LARGE;
-	case ETIMEDOUT:
-		return ORDER_SILENT;
-	case EHOSTUNREACH:
-	case EPROTO:
-		return ORDER_UNREACHABLE;
-	case EBUSY:
-		return ORDER_THROTTLED;
-	case ECANCELED:
-		return ORDER_BUSY;
-	default:
-		return ORDER_FAILED;
-	}
-}
-
 static void order_fail(struct order *o, int error, struct keel_buffer *why)
 {
-	order_settle(o, outcome_of_error(error));
+	order_settle(o, order_outcome_of_error(error));
 	snprintf(o->why, sizeof(o->why), "%s",
 		 why->len && keel_buffer_text(why) ? keel_buffer_text(why) : strerror(-error));
 	if (o->outcome != ORDER_MISSING)

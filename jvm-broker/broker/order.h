@@ -38,6 +38,8 @@ enum order_outcome {
 int order_status(enum order_outcome outcome);
 const char *order_counter(enum order_outcome outcome);
 const char *order_text(enum order_outcome outcome);
+/* For the -errno of a download or a build. */
+enum order_outcome order_outcome_of_error(int error);
 
 struct order_result {
 	enum order_outcome outcome;
