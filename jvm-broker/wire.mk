@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-$(eval $(call library,wire,$(patsubst %,jvm-broker/wire/%.c,location maven_version release tree wire)))
+$(eval $(call library,wire,$(patsubst %,jvm-broker/wire/%.c,library location maven_version release tree wire)))

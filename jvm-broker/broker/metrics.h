@@ -19,6 +19,9 @@
 	X(GAUGE,     releases_size,  "jvm_broker_releases_bytes", NULL, "Bytes of the kept releases.") \
 	X(COUNTER,   release_changes, "jvm_broker_release_changes_total", NULL, "Times that a kept release was found replaced or removed upstream.") \
 	X(GAUGE,     jdks_outdated,  "jvm_broker_jdks_outdated", NULL, "Secured JDKs whose stock JDK has been updated.") \
+	X(GAUGE,     clients_affected, "jvm_broker_clients_affected", NULL, "Clients that have a library with an advisory.") \
+	X(GAUGE,     jars_unknown,   "jvm_broker_jars_unknown", NULL, "JARs of clients whose libraries are unknown.") \
+	X(GAUGE,     advisories_time, "jvm_broker_advisories_timestamp_seconds", NULL, "Time of the newest advisory; 0 if there is none.") \
 	X(HISTOGRAM, answer,         "jvm_broker_answer_seconds", NULL, "Time from request to end of response.")
 /* clang-format on */
 

@@ -17,6 +17,7 @@
 
 #include "jvm-broker/broker/admission.h"
 #include "jvm-broker/broker/central/console.h"
+#include "jvm-broker/broker/central/revoke.h"
 #include "jvm-broker/broker/lookup.h"
 #include "jvm-broker/broker/metrics.h"
 #include "jvm-broker/broker/response.h"
@@ -251,7 +252,7 @@ static void on_ordered(void *arg, struct order_result *result)
 	if (v->interim)
 		event_free(keel_take(v->interim));
 	if (v->server->central && order_status(result->outcome) == HTTP_OK &&
-	    central_revokes(v->server->central, result, &why)) {
+	    central_revokes(v->server->central, v->path.name, result, &why)) {
 		revoked.why = keel_buffer_text(&why) ?: "";
 		result = &revoked;
 	}

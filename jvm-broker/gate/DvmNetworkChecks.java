@@ -74,7 +74,7 @@ public final class DvmNetworkChecks {
 			accepting(manager, (InetSocketAddress) peer).ask(DvmTarget.SOCKET, 0);
 	}
 
-	private static Object invoke(Object object, Class<?> type, String name) {
+	static Object invoke(Object object, Class<?> type, String name) {
 		try {
 			Method method = type.getDeclaredMethod(name);
 			method.setAccessible(true);

@@ -5,6 +5,8 @@ import static jdk.internal.misc.DvmOperation.CONNECT;
 import static jdk.internal.misc.DvmOperation.LISTEN;
 import static jdk.internal.misc.DvmOperation.RESOLVE;
 
+import java.io.Closeable;
+import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,7 +22,7 @@ public final class DvmNetworkHooks {
 	private static final class State {
 		/** By InetAddress. Its own host name proves nothing: getByAddress() accepts any. */
 		static final DvmWeakMap<String> names = new DvmWeakMap<>();
-		static final DvmWeakMap<DvmContext> requesters = new DvmWeakMap<>(); // by MultiExchange
+		static final DvmWeakMap<DvmContext> requesters = new DvmWeakMap<>(); // by MultiExchange or server channel
 	}
 
 	private DvmNetworkHooks() {}
@@ -90,6 +92,57 @@ public final class DvmNetworkHooks {
 			check(LISTEN, null, 0);
 		else if (socketAddress instanceof InetSocketAddress local && local.getPort() == 0)
 			check(LISTEN, local.getAddress(), 0);
+	}
+
+	/** Accepting needs no right of its own, but a revocation ends the right to listen. A null context is the thread's. */
+	private static void checkAccept(DvmContext context) {
+		DvmPolicy policy = DvmGate.active ? DvmChannel.policy(System.nanoTime()) : null;
+		if (policy == null || !policy.hasRevocations())
+			return;
+		DvmTarget target = new DvmTarget(DvmTarget.SOCKET, "0.0.0.0", null, null);
+		for (DvmCode code : (context == null ? DvmStack.capture() : context).codes)
+			if (policy.isRevoked(code))
+				DvmGate.decide(policy, DvmContext.EMPTY.with(code), LISTEN, target);
+	}
+
+	private static void admit(Object channel, DvmContext context) throws IOException {
+		try {
+			checkAccept(context);
+		} catch (SecurityException refused) {
+			((Closeable) channel).close();
+			throw refused;
+		}
+	}
+
+	public static void socketAccepted(Object implementation) {
+		try {
+			checkAccept(null);
+		} catch (SecurityException refused) {
+			DvmThread thread = DvmThread.current();
+			boolean wasTrusted = thread.trusted;
+			try {
+				thread.trusted = true;
+				DvmNetworkChecks.invoke(implementation, java.net.SocketImpl.class, "close");
+			} finally {
+				thread.trusted = wasTrusted;
+			}
+			throw refused;
+		}
+	}
+
+	public static void channelAccepted(Object channel) throws IOException {
+		admit(channel, null);
+	}
+
+	public static void acceptRequested(Object server) {
+		if (DvmGate.active)
+			State.requesters.put(server, DvmStack.capture());
+	}
+
+	/** May run on a thread of the JDK. */
+	public static void asynchronouslyAccepted(Object channel, Object server) throws IOException {
+		if (DvmGate.active)
+			admit(channel, State.requesters.get(server));
 	}
 
 	private static void checkUnix(int operation, Object path) {

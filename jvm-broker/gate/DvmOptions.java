@@ -6,17 +6,19 @@ import java.io.File;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.util.ArrayList;
+import java.util.List;
 import sun.nio.cs.UTF_8;
 
 /** The policy of a JVM that dvm-run has not started: that of a variable, or of the usual property. */
 final class DvmOptions {
-	private static final String VARIABLE = "DVM_POLICY";
+	private static final String VARIABLE = "DVM_POLICY", BROKER_VARIABLE = "DVM_BROKER";
 
 	private DvmOptions() {}
 
 	/** The variable is set for all programs of the JDK. Returns null if it is not set, or not meant for this one. */
-	private static String readVariable() {
-		String variable = System.getenv(VARIABLE), module = System.getProperty("jdk.module.main", "");
+	private static String readVariable(String name) {
+		String variable = System.getenv(name), module = System.getProperty("jdk.module.main", "");
 		if (variable == null || variable.isEmpty())
 			return null;
 		if (System.getProperty("application.home") == null) // bin/java
@@ -28,7 +30,7 @@ final class DvmOptions {
 			return null;
 		// These cannot work under an application's policy.
 		case "jdk.compiler", "jdk.javadoc":
-			System.err.println("warning: " + VARIABLE + " does not apply to this tool or to the plugins that it loads");
+			System.err.println("warning: " + name + " does not apply to this tool or to the plugins that it loads");
 			return null;
 		default:
 			return variable;
@@ -55,9 +57,10 @@ final class DvmOptions {
 	}
 
 	/** Only dvm-run compiles such a policy. It prints the name of its socket, and stays while JVMs are connected. */
-	private static String startSupervisor(String file) {
-		ProcessBuilder command = new ProcessBuilder("dvm-run", "--jdk", System.getProperty("java.home"), "--policy", file,
-			"--serve").redirectError(ProcessBuilder.Redirect.INHERIT);
+	private static String startSupervisor(String purpose, List<String> options) {
+		ProcessBuilder command = new ProcessBuilder("dvm-run", "--jdk", System.getProperty("java.home"), "--serve")
+			.redirectError(ProcessBuilder.Redirect.INHERIT);
+		command.command().addAll(options);
 		try {
 			Process process = command.start();
 			process.getOutputStream().close();
@@ -66,13 +69,32 @@ final class DvmOptions {
 				throw new IOException("dvm-run has refused it");
 			return socket;
 		} catch (IOException e) {
-			throw new SecurityException("cannot apply the policy " + file + ": " + e.getMessage());
+			throw new SecurityException("cannot " + purpose + ": " + e.getMessage());
 		}
+	}
+
+	/** Takes URLs between blanks. */
+	private static String joinBrokers(String urls) {
+		ArrayList<String> options = new ArrayList<>();
+		for (String url : urls.split(" "))
+			if (!url.isEmpty())
+				options.addAll(List.of("--broker", url));
+		for (String[] option : new String[][] { { "DVM_SITE", "--site" }, { "DVM_CACHE", "--cache" } }) {
+			String value = System.getenv(option[0]);
+			if (value != null && !value.isEmpty())
+				options.addAll(List.of(option[1], value));
+		}
+		return startSupervisor("join the broker " + urls, options);
 	}
 
 	/** Returns the socket of a dvm-run that it has started, or null. */
 	static String apply() {
-		String variable = readVariable(), manager = System.getProperty(DvmManager.PROPERTY);
+		String variable = readVariable(VARIABLE), manager = System.getProperty(DvmManager.PROPERTY);
+		String brokers = readVariable(BROKER_VARIABLE);
+		if (brokers != null && variable != null)
+			throw new SecurityException(VARIABLE + " and " + BROKER_VARIABLE + " both supply a policy; remove one of them");
+		if (brokers != null)
+			return joinBrokers(brokers);
 		String option = System.getProperty(DvmManager.POLICY_PROPERTY);
 		boolean hasVariable = variable != null;
 		String file = fileOf(hasVariable ? variable : option);
@@ -81,7 +103,7 @@ final class DvmOptions {
 				+ file + " and " + fileOf(option) + "; remove one of them");
 		if (file != null && hasDomains(file)) {
 			System.clearProperty(DvmManager.POLICY_PROPERTY);
-			return startSupervisor(file);
+			return startSupervisor("apply the policy " + file, List.of("--policy", file));
 		}
 		// With "allow", the application installs a manager when it is ready.
 		boolean installs = hasVariable || option != null && manager == null;

@@ -181,7 +181,8 @@ struct security_record {
 	const char *target; /* in policy syntax; for SECURITY_CODE, empty */
 	const char *type;   /* "" if the target has none */
 	const char *reason;
-	int pid; /* of the JVM; set by dvm-run */
+	const char *file; /* for SECURITY_CODE, the outermost archive; set by dvm-run */
+	int pid;          /* of the JVM; set by dvm-run */
 };
 
 const char *security_verdict_name(enum security_verdict verdict);

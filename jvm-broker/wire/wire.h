@@ -21,6 +21,10 @@
 #define WIRE_JARS_FD 200
 #define WIRE_JARS_TIME 1000000000
 
+/* Phrases that the broker and dvmctl share */
+#define WIRE_UNKNOWN_JARS "JARs whose libraries are unknown, and may be affected: %zu; dvmctl broker clients marks them"
+#define WIRE_SELECTOR_FORM "GROUP:ARTIFACT[:VERSIONS] with versions such as 1.2 or [1.0,2.0)"
+
 #define WIRE_SHA256_SIZE 65 /* hexadecimal digits and a NUL */
 #define WIRE_RANDOM_SIZE 33
 

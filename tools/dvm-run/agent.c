@@ -28,7 +28,6 @@
 #define AGENT_TRAINING_SECONDS 60 /* after which a JVM that still runs has finished starting */
 #define AGENT_NAME_MAX 256
 #define AGENT_TEXT_MAX 1024
-#define AGENT_JAR_OVERHEAD 100 /* bytes of JSON for a JAR besides its path */
 
 /* One for each broker */
 struct contact {
@@ -52,12 +51,13 @@ struct agent {
 	struct event *event;
 	_Atomic json_int_t serial; /* the newest that has arrived */
 	bool classes_sent;
+	size_t jars_seen; /* of the inventory */
 
 	pthread_mutex_t mutex; /* of the rest */
 	json_t *identity;      /* id, host, user, application */
-	json_t *jars;          /* by digest: the path */
+	json_t *jars;          /* copies from the inventory */
 	size_t jars_size;
-	bool jars_truncated;
+	bool jars_truncated, stop_ordered;
 	json_t *state; /* not yet passed to the event loop */
 	time_t started;
 };
@@ -70,19 +70,20 @@ static bool agent_wait(const struct agent *agent, int milliseconds)
 
 static json_t *agent_describe(struct agent *agent)
 {
-	json_t *description, *jars = json_array(), *path;
-	const char *sha256;
+	const char *jdk = wire_text(json_object_get(agent->options.launch, "jdk"), "name");
+	json_t *description, *jars;
 
 	pthread_mutex_lock(&agent->mutex);
 	description = json_deep_copy(agent->identity);
-	json_object_foreach(agent->jars, sha256, path)
-		json_array_append_new(jars, json_pack("{s:s, s:s}", "path", json_string_value(path), "sha256", sha256));
+	jars = json_deep_copy(agent->jars);
+	json_object_set_new(description, "partial", json_boolean(agent->jars_truncated));
+	json_object_set_new(description, "stoppable", json_true());
 	pthread_mutex_unlock(&agent->mutex);
-	json_object_update_new(
-		description, json_pack("{s:i, s:I, s:I, s:s, s:o, s:o}", "pid", (int)agent->options.pid, "started",
-				       (json_int_t)agent->started, "serial", (json_int_t)agent->serial, "jdk",
-				       wire_text(json_object_get(agent->options.launch, "jdk"), "name"), "jdk_version",
-				       wire_printable(agent->release.version, AGENT_NAME_MAX), "jars", jars));
+	json_object_update_new(description,
+			       json_pack("{s:i, s:I, s:I, s:o, s:o, s:o}", "pid", (int)agent->options.pid, "started",
+					 (json_int_t)agent->started, "serial", (json_int_t)agent->serial, "jdk",
+					 wire_printable(*jdk ? jdk : agent->options.jdk, AGENT_NAME_MAX), "jdk_version",
+					 wire_printable(agent->release.version, AGENT_NAME_MAX), "jars", jars));
 	return description;
 }
 
@@ -138,6 +139,8 @@ static json_int_t state_accept(struct agent *agent, size_t broker, const struct 
 		pthread_mutex_lock(&agent->mutex);
 		json_decref(agent->state);
 		agent->state = json_deep_copy(view->state);
+		if (json_object_get(json_object_get(view->offered[broker], "stop"), agent->id))
+			agent->stop_ordered = true;
 		pthread_mutex_unlock(&agent->mutex);
 		eventfd_write(agent->arrived, 1);
 	}
@@ -255,72 +258,48 @@ static void state_deliver(evutil_socket_t fd, short events, void *arg)
 	struct agent *agent = arg;
 	WIRE_AUTO_JSON json_t *state = NULL;
 	eventfd_t count;
+	bool stop;
 
 	eventfd_read(fd, &count);
 	pthread_mutex_lock(&agent->mutex);
 	state = keel_take(agent->state);
+	stop = agent->stop_ordered;
 	pthread_mutex_unlock(&agent->mutex);
 	if (state)
 		agent->options.update(agent->options.context, state);
+	if (stop)
+		agent->options.terminate(agent->options.context);
 }
 
 /* The list stays small enough for one request. */
-static void jar_add(struct agent *agent, const char *path, const char *sha256)
+static void jar_add(struct agent *agent, const json_t *jar)
 {
-	WIRE_AUTO_JSON json_t *name = wire_printable(path, AGENT_TEXT_MAX);
-	const size_t size = json_dumpb(name, NULL, 0, JSON_ENCODE_ANY) + AGENT_JAR_OVERHEAD;
+	const size_t size = json_dumpb(jar, NULL, 0, JSON_COMPACT) + 1;
 
 	pthread_mutex_lock(&agent->mutex);
-	if (!*sha256 || json_object_get(agent->jars, sha256)) {
-		pthread_mutex_unlock(&agent->mutex);
-		return;
-	}
 	if (agent->jars_size + size < WIRE_BODY_MAX - 8192) {
-		json_object_set(agent->jars, sha256, name);
+		json_array_append_new(agent->jars, json_deep_copy(jar));
 		agent->jars_size += size;
-		for (size_t i = 0; i < agent->site->n; i++)
-			agent->contacts[i].changed = true;
 	} else if (!agent->jars_truncated) {
 		fprintf(stderr, "dvm-run: the broker will list only the first %zu JARs; revocations apply to all\n",
-			json_object_size(agent->jars));
+			json_array_size(agent->jars));
 		agent->jars_truncated = true;
 	}
 	pthread_mutex_unlock(&agent->mutex);
+	for (size_t i = 0; i < agent->site->n; i++)
+		agent->contacts[i].changed = true;
 }
 
-/* A rewritten JAR's own digest changes with the broker's settings, so a revocation of it would lapse. */
-static void jars_add_served(struct agent *agent)
+void agent_list_jars(struct agent *agent)
 {
-	const json_t *files = json_object_get(agent->options.launch, "files");
-	json_t *file, *nested;
 	const char *sha256;
-	size_t i;
+	size_t n = 0;
+	json_t *jar;
 
-	json_array_foreach(files, i, file)
-		jar_add(agent, wire_text(file, "path"), wire_text(file, "upstream_sha256"));
-	json_array_foreach(files, i, file)
-		json_object_foreach(json_object_get(file, "nested"), sha256, nested) {
-			KEEL_AUTO_FREE char *path =
-				wire_printf("%s!/%s", wire_text(file, "path"), wire_text(nested, "path"));
-
-			jar_add(agent, path, sha256);
-		}
-}
-
-static bool jar_is_served(const struct agent *agent, const char *sha256)
-{
-	json_t *file, *nested;
-	const char *upstream;
-	size_t i;
-
-	json_array_foreach(json_object_get(agent->options.launch, "files"), i, file) {
-		if (!strcmp(wire_text(file, "sha256"), sha256))
-			return true;
-		json_object_foreach(json_object_get(file, "nested"), upstream, nested)
-			if (!strcmp(wire_text(nested, "sha256"), sha256))
-				return true;
-	}
-	return false;
+	json_object_foreach(agent->options.inventory, sha256, jar)
+		if (n++ >= agent->jars_seen)
+			jar_add(agent, jar);
+	agent->jars_seen = n;
 }
 
 void agent_record(struct agent *agent, const struct security_record *record)
@@ -335,11 +314,6 @@ void agent_record(struct agent *agent, const struct security_record *record)
 					 { "sha256", record->sha256 } };
 	WIRE_AUTO_JSON json_t *line = NULL;
 
-	if (record->verdict == SECURITY_CODE) {
-		if (!jar_is_served(agent, record->sha256))
-			jar_add(agent, record->jar, record->sha256);
-		return;
-	}
 	line = json_deep_copy(agent->identity);
 	json_object_set_new(line, "time", json_integer(time(NULL)));
 	for (size_t i = 0; i < KEEL_COUNT(texts); i++)
@@ -393,13 +367,13 @@ struct agent *agent_start(struct event_base *base, const struct agent_options *o
 				 .serial = wire_number(options->view->state, "serial"),
 				 .view_mutex = PTHREAD_MUTEX_INITIALIZER,
 				 .mutex = PTHREAD_MUTEX_INITIALIZER,
-				 .jars = json_object(),
+				 .jars = json_array(),
 				 .started = time(NULL) };
 	wire_random(agent->id);
 	agent->identity = identity_build(agent);
 	spool_init(&agent->spool, options->view->cache->path);
 	wire_release_read(options->jdk, &agent->release);
-	jars_add_served(agent);
+	agent_list_jars(agent);
 	for (size_t i = 0; i < agent->site->n; i++)
 		agent->contacts[i] = (struct contact){ agent, i };
 	agent->event = event_new(base, agent->arrived, EV_READ | EV_PERSIST, state_deliver, agent);

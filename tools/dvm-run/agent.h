@@ -17,17 +17,22 @@ struct agent_options {
 	const char *application;
 	pid_t pid;
 	size_t broker;          /* that has asked for the class list */
-	const json_t *launch;   /* the signed document */
+	json_t *inventory;      /* inventory.h */
+	const json_t *launch;   /* the signed document; NULL if the JVM has joined by itself */
 	const json_t *request;  /* that it answers */
 	const char *class_list; /* the file that the JVM writes for the broker; NULL = none */
 	const char *jdk;        /* its directory */
 	/* The policy or the revocations have changed. */
 	void (*update)(void *context, const json_t *state);
+	/* The operator has ordered this client to stop. After update, and perhaps repeatedly. */
+	void (*terminate)(void *context);
 	void *context;
 };
 
 /* The options' pointers are borrowed. NULL if out of resources. */
 struct agent *agent_start(struct event_base *base, const struct agent_options *options);
+/* Reports the JARs that are new in the inventory. */
+void agent_list_jars(struct agent *agent);
 void agent_record(struct agent *agent, const struct security_record *record);
 /* Reports the exit and the last records, if a broker answers at once, and frees the agent. */
 void agent_stop(struct agent *agent, int status);

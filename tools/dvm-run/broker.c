@@ -7,15 +7,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "jvm-broker/wire/wire.h"
-#include "tools/dvm-run/agent.h"
-#include "tools/dvm-run/audit.h"
-#include "tools/dvm-run/java_command.h"
+#include "jvm-broker/wire/library.h"
+#include "tools/dvm-run/inventory.h"
 #include "tools/dvm-run/local.h"
 #include "tools/dvm-run/local_code.h"
-#include "tools/dvm-run/race.h"
 #include "tools/dvm-run/revocation.h"
-#include "tools/dvm-run/session.h"
+#include "tools/dvm-run/run.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/paths.h"
 
@@ -23,29 +20,6 @@
 #define FAILOVER_SECONDS 5 /* of a stalled download, if another broker could take over */
 #define REVOKED_ELSEWHERE \
 	", but this broker has no record of that; run dvmctl revoke there, and unrevoke to withdraw it"
-
-struct run {
-	struct site site;
-	struct cache cache;
-	struct link link;
-	struct view view; /* the agent's threads take it over */
-	struct race race;
-	bool last_round; /* no broker could replace one that failed, so each is asked again, with patience */
-	struct java_command command;
-	json_t *request, *launch, *state;
-	struct keel_buffer sealed_launch; /* empty if the broker is down */
-	char *launch_name;                /* in the cache */
-	const char *local_jdk;            /* may be NULL */
-	char *jdk, *jars, *class_list;
-	char *jars_option, *archive_option, *class_path;
-	char **arguments;
-	enum landlock_scope landlock;
-	struct event_base *base;
-	struct event *hangup;
-	struct session *session;
-	struct agent *agent;
-	struct keel_buffer error;
-};
 
 static void run_exit(struct run *run)
 {
@@ -59,27 +33,21 @@ static void run_exit(struct run *run)
 	session_free(&run->session);
 	if (run->hangup)
 		event_free(run->hangup);
+	if (run->kill_timer)
+		event_free(run->kill_timer);
 	if (run->base)
 		event_base_free(run->base);
 	json_decref(run->request);
 	json_decref(run->launch);
 	json_decref(run->state);
+	json_decref(run->revoked);
+	json_decref(run->inventory);
 	keel_buffer_free(&run->sealed_launch);
 	keel_buffer_free(&run->error);
 	view_exit(&run->view);
 	link_exit(&run->link);
 	cache_exit(&run->cache);
 	site_exit(&run->site);
-}
-
-static __attribute__((format(printf, 2, 3))) int run_fail(struct run *run, const char *format, ...)
-{
-	va_list arguments;
-
-	va_start(arguments, format);
-	keel_buffer_vprintf(&run->error, format, arguments);
-	va_end(arguments);
-	return -EINVAL;
 }
 
 static int request_build(struct run *run, const struct broker_options *options)
@@ -177,21 +145,13 @@ static int state_obtain(struct run *run)
 	return 0;
 }
 
-static bool file_is_revoked(const json_t *state, const json_t *file)
-{
-	const json_t *revoked = json_object_get(state, "revoked");
-
-	return json_object_get(revoked, wire_text(file, "sha256")) ||
-	       json_object_get(revoked, wire_text(file, "upstream_sha256"));
-}
-
 static int file_check_revocations(struct run *run, const json_t *file)
 {
 	json_t *nested = json_object_get(file, "nested");
 	const char *sha256 = wire_nested_find(nested, json_object_get(run->state, "revoked"));
 	const char *remedy = run_link(run) && run->site.n == 1 ? REVOKED_ELSEWHERE : "";
 
-	if (file_is_revoked(run->state, file))
+	if (file_is_revoked(json_object_get(run->state, "revoked"), file))
 		return run_fail(run, "%s: the file is revoked%s", wire_text(file, "path"), remedy);
 	if (sha256)
 		return run_fail(run, "%s: the nested JAR with SHA-256 %s is revoked%s", wire_text(file, "path"), sha256,
@@ -207,6 +167,22 @@ static int files_check_revocations(struct run *run)
 	json_array_foreach(json_object_get(run->launch, "files"), i, file)
 		if (file_check_revocations(run, file))
 			return -EINVAL;
+	return 0;
+}
+
+/* Without such revocations, the JARs are read while the JVM starts. */
+static int libraries_check_revocations(struct run *run)
+{
+	WIRE_AUTO_JSON json_t *selectors = library_revoked_selectors(json_object_get(run->state, "revoked"));
+	const char *sha256;
+	json_t *jar;
+
+	if (json_array_size(selectors))
+		inventory_add_served(run->inventory, run->launch, run->jars);
+	json_object_foreach(run->inventory, sha256, jar)
+		if (library_find(jar, selectors))
+			return run_fail(run, "%s: the library %s is revoked", wire_text(jar, "path"),
+					library_find(jar, selectors));
 	return 0;
 }
 
@@ -367,146 +343,42 @@ static int arguments_build(struct run *run)
 	return 0;
 }
 
-static void run_on_record(void *context, const struct security_record *record)
-{
-	struct run *run = context;
-
-	if (record->verdict == SECURITY_REFUSED)
-		audit_print(record);
-	if (run->agent)
-		agent_record(run->agent, record);
-}
-
-/* The revoked digests as the JVM knows them: those of rewritten JARs are the ones of what was served. */
-static void revoked_list(const struct run *run, const json_t *state, struct keel_buffer *digests)
-{
-	json_t *revoked = json_object_get(state, "revoked"), *file, *value;
-	const char *sha256, *served;
-	size_t i;
-
-	json_object_foreach(revoked, sha256, value)
-		keel_buffer_append(digests, &sha256, sizeof(sha256));
-	json_array_foreach(json_object_get(run->launch, "files"), i, file) {
-		served = wire_text(file, "sha256");
-		if (file_is_revoked(state, file))
-			keel_buffer_append(digests, &served, sizeof(served));
-		json_object_foreach(json_object_get(file, "nested"), sha256, value) {
-			served = wire_text(value, "sha256");
-			if (json_object_get(revoked, sha256))
-				keel_buffer_append(digests, &served, sizeof(served));
-		}
-	}
-}
-
-/* Starts the JVM, or updates it, with the policy of one state and the revocations of another. */
-static int policy_apply(struct run *run, const json_t *state, const json_t *revocations)
-{
-	const struct session_options options = { run->jdk, run->arguments, run_on_record, run, run->landlock };
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer digests = { 0 };
-	const int mode = security_mode_parse(wire_mode(state));
-	struct security_policy policy = {
-		.name = "the broker's policy",
-		.text = wire_text(state, "policy"),
-		.len = strlen(wire_text(state, "policy")),
-		.mode = mode < 0 ? SECURITY_ENFORCE : (enum security_mode)mode,
-	};
-
-	revoked_list(run, revocations, &digests);
-	if (digests.failed)
-		return -ENOMEM;
-	policy.revoked = (const char *const *)digests.data;
-	policy.n_revoked = digests.len / sizeof(*policy.revoked);
-	return run->session ? session_set_policy(run->session, &policy, &run->error)
-			    : session_start(run->base, &options, &policy, &run->session, &run->error);
-}
-
-static void run_on_state(void *context, const json_t *state)
-{
-	struct run *run = context;
-
-	if (!policy_apply(run, state, state)) {
-		json_decref(run->state);
-		run->state = json_deep_copy(state);
-		return;
-	}
-	/* a newer broker may accept a policy that this release does not */
-	fprintf(stderr, "dvm-run: %s; applying only the new revocations\n", keel_buffer_text(&run->error));
-	policy_apply(run, run->state, state);
-	keel_buffer_clear(&run->error);
-}
-
-static void run_on_hangup(evutil_socket_t signal, short events, void *context)
-{
-	const struct run *run = context;
-
-	kill(session_pid(run->session), SIGHUP);
-}
-
-static bool run_start_agent(struct run *run, pid_t pid)
-{
-	run->agent = agent_start(run->base, &(struct agent_options){ &run->view, run->command.application, pid,
-								     run->link.broker, run->launch, run->request,
-								     run->class_list, run->jdk, run_on_state, run });
-	return run->agent != NULL;
-}
-
-/* The keeper is a client of its own, so that detached JVMs get policies and revocations. */
-static void run_keep(struct run *run)
-{
-	free(keel_take(run->class_list));
-	event_del(run->hangup);
-	signal(SIGHUP, SIG_IGN);
-	/* The first agent may have stopped before it passed this on. */
-	run_on_state(run, run->view.state);
-	if (!run_start_agent(run, getpid()))
-		return;
-	session_keep(run->session);
-	agent_stop(keel_take(run->agent), 0);
-}
-
-static int jvm_start(struct run *run)
+static int run_launch(struct run *run, const struct broker_options *options, char *const *arguments)
 {
 	int ret;
 
-	run->base = event_base_new();
-	run->hangup = run->base ? evsignal_new(run->base, SIGHUP, run_on_hangup, run) : NULL;
-	if (!run->hangup)
-		return -ENOMEM;
-	ret = policy_apply(run, run->state, run->state);
-	if (ret)
-		return ret;
-	/* after the fork, so that the JVM inherits nohup's disposition */
-	event_add(run->hangup, NULL);
-	if (run_start_agent(run, session_pid(run->session)))
-		return 0;
-	kill(session_pid(run->session), SIGKILL);
-	session_wait(run->session);
-	return run_fail(run, "cannot start the threads that communicate with the broker");
+	java_command_parse(&run->command, arguments);
+	ret = request_build(run, options) ?: run_prepare(run);
+	link_exit(&run->link);
+	if (!ret)
+		ret = libraries_check_revocations(run);
+	if (!ret)
+		ret = local_code_check(run);
+	return ret ?: arguments_build(run) ?: run_start(run);
 }
 
 int broker_run(const struct broker_options *options, char *const *arguments)
 {
-	struct run run = { .link = { &run.site, -1 } };
+	struct run run = { .link = { &run.site, -1 }, .inventory = json_object(), .landlock = options->landlock };
 	int ret, status;
 
-	run.landlock = options->landlock;
 	signal(SIGPIPE, SIG_IGN);
-	java_command_parse(&run.command, arguments);
 	ret = site_init(&run.site, options->urls, options->site ?: SITE_DEFAULT, &run.error);
-	ret = ret ?: cache_init(&run.cache, &run.site, options->cache, &run.error);
-	ret = ret ?: request_build(&run, options) ?: run_prepare(&run);
-	link_exit(&run.link);
 	if (!ret)
-		ret = local_code_check(&run);
-	ret = ret ?: arguments_build(&run) ?: jvm_start(&run);
-	if (ret) {
+		ret = cache_init(&run.cache, &run.site, options->cache, &run.error);
+	if (!ret && arguments)
+		ret = run_launch(&run, options, arguments);
+	else if (!ret)
+		ret = run_serve(&run, options->jdk);
+	if (ret)
 		fprintf(stderr, "dvm-run: %s\n", run.error.len ? keel_buffer_text(&run.error) : strerror(-ret));
+	if (ret || !arguments) {
 		run_exit(&run);
-		return EXIT_LAUNCHER;
+		return ret ? EXIT_LAUNCHER : 0;
 	}
 	status = session_wait(run.session);
 	agent_stop(keel_take(run.agent), status);
-	if (session_detach(run.session))
+	if (!run.terminated && session_detach(run.session))
 		run_keep(&run);
 	run_exit(&run);
 	return status;

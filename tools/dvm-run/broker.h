@@ -14,7 +14,7 @@ struct broker_options {
 	enum landlock_scope landlock;
 };
 
-/* Returns the exit status of dvm-run. */
+/* Returns the exit status of dvm-run. With arguments NULL, it serves the parent process, a JVM of the JDK in jdk. */
 int broker_run(const struct broker_options *options, char *const *arguments);
 
 #endif

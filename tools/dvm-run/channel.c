@@ -35,13 +35,15 @@ static void channel_handle_code(struct channel *channel, struct security_record 
 	if (why)
 		fprintf(stderr, "dvm-run: cannot compute the digest of %s: %s; a revocation of it has no effect\n",
 			record.jar, why);
+	record.file = record.target;
+	record.target = "";
+	record.sha256 = digests.n ? digests.hex[digests.n - 1] : "";
+	/* First, so that a table that revokes this code reaches the gate before the class runs. */
+	channel_report(channel, &record);
 	evbuffer_add_printf(output, "digest\t%s", digests.n ? digests.hex[0] : "");
 	for (size_t i = 1; i < digests.n; i++)
 		evbuffer_add_printf(output, "\t%s", digests.hex[i]);
 	evbuffer_add_printf(output, "\n");
-	record.sha256 = digests.n ? digests.hex[digests.n - 1] : "";
-	record.target = "";
-	channel_report(channel, &record);
 }
 
 static void channel_handle_line(struct channel *channel, char *line)

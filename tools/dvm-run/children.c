@@ -150,6 +150,13 @@ static void child_signal(const struct channel *channel, int signal)
 		kill(channel->pid, signal);
 }
 
+void children_signal(const struct children *children, int signal)
+{
+	for (size_t i = 0; i < children->n; i++)
+		if (!children->channels[i]->closed)
+			child_signal(children->channels[i], signal);
+}
+
 void children_update(struct children *children)
 {
 	children_sweep(children);

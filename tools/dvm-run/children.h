@@ -20,6 +20,7 @@ const char *children_socket(const struct children *children);
 bool children_admitted(const struct children *children);
 /* Sends the table, which has changed, to every JVM. */
 void children_update(struct children *children);
+void children_signal(const struct children *children, int signal);
 /* Delivers the records that have arrived, and returns the number of JVMs that still run. */
 size_t children_drain(struct children *children);
 /* Frees this process's copy of the object, after a fork(). */

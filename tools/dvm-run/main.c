@@ -26,7 +26,7 @@ static const struct keel_option option_rows[] = {
 	{ "audit", 'a', KEEL_OPTION_STRING, AT(local.audit), "FILE", "Append audit records to FILE as JSON lines." },
 	{ "revoke", 0, KEEL_OPTION_STRINGS, AT(local.revoked), "SHA256", "Deny the JAR with this digest every right." },
 	{ "landlock", 0, KEEL_OPTION_STRING, AT(landlock), "SCOPE", "Confine the process too: all, or only files." },
-	{ "serve", 0, KEEL_OPTION_FLAG, AT(serve), NULL, "Serve a JVM that was started with DVM_POLICY." },
+	{ "serve", 0, KEEL_OPTION_FLAG, AT(serve), NULL, "Serve a JVM with DVM_POLICY or DVM_BROKER." },
 	{ "broker", 'b', KEEL_OPTION_STRINGS, AT(broker.urls), "URL", "Get the JDK, policy and JARs from a broker." },
 	{ "site", 0, KEEL_OPTION_STRING, AT(broker.site), "FILE", "Use this site file (dvmctl broker enroll)." },
 	{ "cache", 0, KEEL_OPTION_STRING, AT(broker.cache), "DIR", "Cache the broker's files in DIR." },
@@ -55,9 +55,13 @@ static int command_run_broker(struct arguments *arguments, char **java_arguments
 
 	if (local->policy || arguments->mode || local->output || local->audit || local->revoked)
 		return usage_fail("--broker excludes --policy, --mode, --output, --audit and --revoke");
+	arguments->broker.jdk = local->jdk;
+	if (arguments->serve && !local->jdk)
+		return usage_fail("--jdk is missing");
+	if (arguments->serve)
+		return broker_run(&arguments->broker, NULL);
 	if (!*java_arguments)
 		return usage_fail("the arguments for java are missing");
-	arguments->broker.jdk = local->jdk;
 	return broker_run(&arguments->broker, java_arguments);
 }
 
@@ -73,8 +77,8 @@ static int command_run(struct arguments *arguments, char **java_arguments)
 	if (arguments->policies && arguments->policies[1])
 		return usage_fail("--policy may be given only once");
 	local->policy = arguments->policies ? arguments->policies[0] : NULL;
-	if (arguments->serve && (arguments->broker.urls || arguments->landlock || local->output || *java_arguments))
-		return usage_fail("--serve excludes --broker, --landlock, --output and arguments for java");
+	if (arguments->serve && (arguments->broker.fetch || arguments->landlock || local->output || *java_arguments))
+		return usage_fail("--serve excludes --fetch, --landlock, --output and arguments for java");
 	if (arguments->broker.urls)
 		return command_run_broker(arguments, java_arguments);
 	if (arguments->broker.site || arguments->broker.cache || arguments->broker.fetch)

@@ -38,11 +38,15 @@ int revocations_merge(json_t *known, const json_t *state)
 		const json_t *old = json_object_get(known, sha256);
 		const bool explicit = json_object_get(entry, "serial") ||
 				      json_is_true(json_object_get(old, "explicit"));
+		json_t *selectors = json_object_get(entry, "selectors");
 
+		if (entry_serial(entry) < wire_number(old, "serial") && json_object_get(old, "selectors"))
+			selectors = json_object_get(old, "selectors");
 		if (json_object_set_new(known, sha256,
-					json_pack("{s:b, s:I, s:I}", "explicit", explicit, "serial",
+					json_pack("{s:b, s:I, s:I, s:O*}", "explicit", explicit, "serial",
 						  MAX(entry_serial(entry), wire_number(old, "serial")), "seen",
-						  MAX(wire_number(state, "serial"), wire_number(old, "seen")))))
+						  MAX(wire_number(state, "serial"), wire_number(old, "seen")),
+						  "selectors", selectors)))
 			return -ENOMEM;
 	}
 	return 0;

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 /*
+ * A revocation of libraries has a digest as its key too, and keeps its "selectors".
  * known maps a digest to {"serial": of the revocation, "seen": of the newest state that listed it, "explicit":
  * true if only a recorded withdrawal counts}. Adds the state's revocations, and removes those that it withdraws. Returns 0 or -ENOMEM.
  */

@@ -380,6 +380,15 @@ pid_t session_pid(const struct session *session)
 	return session->pid;
 }
 
+void session_signal(struct session *session, int signal)
+{
+	session->stopping = true;
+	if (session->pid > 0 && session->status < 0)
+		kill(session->pid, signal);
+	if (session->children)
+		children_signal(session->children, signal);
+}
+
 int session_wait(struct session *session)
 {
 	while (session->status < 0)

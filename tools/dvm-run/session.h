@@ -44,6 +44,8 @@ bool session_announce(struct session *session);
 void session_serve(struct session *session);
 
 pid_t session_pid(const struct session *session);
+/* Sends the signal to every JVM that runs, and ends session_keep(). */
+void session_signal(struct session *session, int signal);
 
 /*
  * Runs the event loop until the JVM has exited and its records are delivered. SIGTERM, SIGINT and SIGQUIT are forwarded.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The commands for a broker's central control: policy, revocations, clients, audit records and credentials. */
+#include "tools/dvmctl/central.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <time.h>
@@ -36,7 +38,7 @@ static json_t *request_for(const struct given *given, const char *verb, json_t *
 	return members;
 }
 
-static void time_print(json_int_t seconds)
+void time_print(json_int_t seconds)
 {
 	const time_t time = (time_t)seconds;
 	char text[64] = "";
@@ -231,7 +233,8 @@ static void published_print(json_t *answer)
 	printf("\n%s serial %" JSON_INTEGER_FORMAT ", %s\n", comment, wire_number(answer, "serial"),
 	       json_is_string(json_object_get(answer, "policy")) ? wire_mode(answer) : "no policy");
 	json_object_foreach(json_object_get(answer, "revoked"), sha256, entry) {
-		printf("%s revoked %s by %s at ", comment, sha256, wire_text(entry, "by"));
+		printf("%s revoked %s by %s at ", comment, json_string_value(json_object_get(entry, "name")) ?: sha256,
+		       wire_text(entry, "by"));
 		time_print(wire_number(entry, "time"));
 		printf("%s%s\n", *wire_text(entry, "reason") ? ": " : "", wire_text(entry, "reason"));
 	}
@@ -280,27 +283,29 @@ int run_broker_unenroll(const struct given *given, char **operands, int n)
 	return status;
 }
 
-int run_revoke(const struct given *given, char **operands, int n)
-{
-	return request_run(given,
-			   json_pack("{s:s, s:o, s:o}", "verb", "revoke", "sha256", wire_printable(operands[0], 200),
-				     "reason", wire_printable(given->reason ?: "", 1000)),
-			   serial_print);
-}
-
 int run_unrevoke(const struct given *given, char **operands, int n)
 {
 	return request_run(given,
-			   json_pack("{s:s, s:o}", "verb", "unrevoke", "sha256", wire_printable(operands[0], 200)),
+			   json_pack("{s:s, s:o}", "verb", "unrevoke", "sha256", wire_printable(operands[0], 500)),
 			   serial_print);
 }
 
-static void client_print(const json_t *client)
+void client_print(const json_t *client)
 {
 	printf("%s@%s pid %" JSON_INTEGER_FORMAT " %s: %s", wire_text(client, "user"), wire_text(client, "host"),
 	       wire_number(client, "pid"), wire_text(client, "application"), wire_text(client, "status"));
 	if (*wire_text(client, "group"))
 		printf(", group %s", wire_text(client, "group"));
+}
+
+static void jar_print(const json_t *jar, bool revoked)
+{
+	json_t *library;
+	size_t i;
+
+	printf("  %s  %s%s\n", wire_text(jar, "sha256"), wire_text(jar, "path"), revoked ? " (revoked)" : "");
+	json_array_foreach(json_object_get(jar, "libraries"), i, library)
+		printf("    %s\n", json_string_value(library));
 }
 
 static void clients_print(json_t *answer)
@@ -310,8 +315,11 @@ static void clients_print(json_t *answer)
 
 	json_array_foreach(json_object_get(answer, "clients"), i, client) {
 		const json_int_t current = wire_number(client, "current_serial") ?: wire_number(answer, "serial");
+		const json_t *revoked = json_object_get(client, "revoked");
 
 		client_print(client);
+		if (json_object_size(revoked))
+			fputs(", has revoked code", stdout);
 		printf(", JDK %s", wire_text(client, "jdk"));
 		if (*wire_text(client, "jdk_update"))
 			printf(" (%s, outdated by %s)", wire_text(client, "jdk_version"),
@@ -320,8 +328,13 @@ static void clients_print(json_t *answer)
 			printf(" (%s)", wire_text(client, "jdk_version"));
 		printf(", serial %" JSON_INTEGER_FORMAT "%s\n", wire_number(client, "serial"),
 		       wire_number(client, "serial") == current ? " (current)" : "");
-		json_array_foreach(json_object_get(client, "jars"), k, jar)
-			printf("  %s  %s\n", wire_text(jar, "sha256"), wire_text(jar, "path"));
+		json_array_foreach(json_object_get(client, "jars"), k, jar) {
+			jar_print(jar, json_object_get(revoked, wire_text(jar, "sha256")));
+			if (json_object_get(jar, "partial"))
+				puts("    libraries unknown");
+		}
+		if (json_object_get(client, "unlisted"))
+			puts("  more JARs than the client can list; libraries unknown");
 	}
 }
 
@@ -338,9 +351,12 @@ static void uses_print(json_t *answer)
 
 	json_array_foreach(uses, i, use) {
 		client_print(use);
-		printf("\n  %s  %s\n", wire_text(use, "sha256"), wire_text(use, "path"));
+		putchar('\n');
+		jar_print(use, false);
 	}
 	fflush(stdout);
+	if (wire_number(answer, "unknown"))
+		fprintf(stderr, "warning: " WIRE_UNKNOWN_JARS "\n", (size_t)wire_number(answer, "unknown"));
 	if (!i)
 		fputs("dvmctl: no registered client has such a JAR\n", stderr);
 	else if ((json_int_t)i < wire_number(answer, "total"))

@@ -57,7 +57,16 @@ static const struct keel_option secure_rows[] = {
 
 static const struct keel_option revoke_rows[] = {
 	ROWS_BROKER,
-	{ "reason", 0, KEEL_OPTION_STRING, AT(reason), "TEXT", "Record why the JAR is revoked." },
+	{ "reason", 0, KEEL_OPTION_STRING, AT(reason), "TEXT", "Record why the code is revoked." },
+	{ "dry-run", 0, KEEL_OPTION_FLAG, AT(dry_run), NULL, "List the JARs and clients; change nothing." },
+};
+
+static const struct keel_option stop_rows[] = {
+	{ "socket", 's', KEEL_OPTION_STRING, AT(socket), "PATH", "Use this control socket." },
+	{ "reason", 0, KEEL_OPTION_STRING, AT(reason), "TEXT", "Record why the code is revoked." },
+	{ "dry-run", 0, KEEL_OPTION_FLAG, AT(dry_run), NULL, "List the JARs and clients; change nothing." },
+	{ "host", 0, KEEL_OPTION_STRINGS, AT(hosts), "PATTERN", "Stop only the clients on these hosts." },
+	{ "watch", 0, KEEL_OPTION_NUMBER, AT(watch), "SECONDS", "Look this long for restarts (default: 5)." },
 };
 
 static const struct keel_option import_rows[] = {
@@ -210,10 +219,15 @@ static const struct command rows[] = {
 	{ { "broker clients", "", "List the clients and their JARs.", broker_rows, KEEL_COUNT(broker_rows), 0, 0,
 	    .heading = "Audit and revocation" },
 	  run_broker_clients },
-	{ { "broker library", "NAME|SHA256", "List the clients that run a JAR.", broker_rows, KEEL_COUNT(broker_rows),
-	    1, 1, .details = "NAME is any part of the JAR's path. Nested JARs count.",
+	{ { "broker library", "LIBRARY|NAME|SHA256", "List the clients that run a JAR.", broker_rows,
+	    KEEL_COUNT(broker_rows), 1, 1,
+	    .details = "LIBRARY is GROUP:ARTIFACT[:VERSIONS]. NAME is any part of the JAR's path or coordinates. "
+		       "Merged and nested JARs count.",
 	    .example = "dvmctl broker library log4j-core" },
 	  run_broker_library },
+	{ { "broker advisories", "", "List the advisories that affect clients.", broker_rows, KEEL_COUNT(broker_rows),
+	    0, 0 },
+	  run_broker_advisories },
 	{ { "broker jdks", "", "List the secured JDKs and their versions.", broker_rows, KEEL_COUNT(broker_rows), 0,
 	    0 },
 	  run_broker_jdks },
@@ -224,12 +238,18 @@ static const struct command rows[] = {
 	{ { "broker audit", "", "Show the newest audit records of clients.", broker_rows, KEEL_COUNT(broker_rows), 0,
 	    0 },
 	  run_broker_audit },
-	{ { "revoke", "SHA256", "Deny a JAR every right, on all clients.", revoke_rows, KEEL_COUNT(revoke_rows), 1, 1,
-	    .details = "The broker also stops serving the JAR. SHA256 is the digest of the served or the upstream "
-		       "file." },
+	{ { "revoke", "CODE", "Deny a JAR or library every right, on all clients.", revoke_rows,
+	    KEEL_COUNT(revoke_rows), 1, 1,
+	    .details = "CODE is the SHA-256 of a served or upstream file, GROUP:ARTIFACT[:VERSIONS], or the ID of an "
+		       "advisory. The broker also stops serving it. A JAR that has the library is revoked with it.",
+	    .example = "dvmctl revoke 'org.example:parser:[1.0,1.3)'" },
 	  run_revoke },
-	{ { "unrevoke", "SHA256", "Withdraw a revocation.", broker_rows, KEEL_COUNT(broker_rows), 1, 1 },
-	  run_unrevoke },
+	{ { "stop", "CODE", "Revoke code, and stop the JVMs that have it.", stop_rows, KEEL_COUNT(stop_rows), 1, 1,
+	    .details = "CODE is as for revoke, and is revoked on all hosts. The JVMs get SIGTERM, and SIGKILL after 10 "
+		       "seconds, so they may lose unsaved data.",
+	    .example = "dvmctl stop --dry-run CVE-2021-44228" },
+	  run_stop },
+	{ { "unrevoke", "CODE", "Withdraw a revocation.", broker_rows, KEEL_COUNT(broker_rows), 1, 1 }, run_unrevoke },
 	{ { "broker password", "USER", "Generate a console user's password.", password_rows, KEEL_COUNT(password_rows),
 	    1, 1, .details = "The user is created if necessary. Its old password and its sessions end." },
 	  run_broker_password },

@@ -42,6 +42,9 @@ struct given {
 	const char **properties;                   /* NAME=VALUE; NULL-terminated, or NULL */
 	const char *group;                         /* of clients; NULL = the site */
 	const char *javac;                         /* the JDK that compiles the gate; NULL = the one being secured */
+	const char **hosts;                        /* patterns; NULL-terminated, or NULL */
+	uint64_t watch;                            /* seconds; 0 = the default */
+	bool dry_run;
 	bool audit, learn, renew, remove, previous;
 };
 
@@ -72,7 +75,6 @@ int run_broker_library(const struct given *given, char **operands, int n);
 int run_broker_password(const struct given *given, char **operands, int n);
 int run_broker_publish(const struct given *given, char **operands, int n);
 int run_broker_published(const struct given *given, char **operands, int n);
-int run_revoke(const struct given *given, char **operands, int n);
 int run_unrevoke(const struct given *given, char **operands, int n);
 /* dump.c */
 int run_class_dump(const struct given *given, char **operands, int n);
@@ -80,6 +82,10 @@ int run_class_dump(const struct given *given, char **operands, int n);
 int run_class_diff(const struct given *given, char **operands, int n);
 /* explain.c */
 int run_class_explain(const struct given *given, char **operands, int n);
+/* flaw.c */
+int run_broker_advisories(const struct given *given, char **operands, int n);
+int run_revoke(const struct given *given, char **operands, int n);
+int run_stop(const struct given *given, char **operands, int n);
 /* jdk.c */
 int run_jdk_secure(const struct given *given, char **operands, int n);
 /* policy.c */

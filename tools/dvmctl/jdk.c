@@ -488,6 +488,7 @@ static int job_run(struct job *job, const char *jdk, const char *compiler, const
 	unsetenv("_JAVA_OPTIONS");
 	unsetenv("CLASSPATH");
 	unsetenv("DVM_POLICY");
+	unsetenv("DVM_BROKER");
 	if (!ret) {
 		job_set_umask(job);
 		ret = job_create_directory(job, out);

@@ -178,6 +178,8 @@ static void batch_end(struct central *central, struct audit_batch *batch)
 	if (!batch->error) {
 		roster_keep_records(&central->roster, &batch->records);
 		ids_remember(central->audit.stored, batch->ids);
+	} else if (!batch->requests.len) {
+		keel_log(KEEL_LOG_ERROR, "cannot store audit records", "why", strerror(-batch->error), NULL);
 	}
 	for (size_t i = 0; i < batch->requests.len / sizeof(struct evhttp_request *); i++)
 		if (batch->error)
@@ -277,6 +279,17 @@ static bool request_join(struct central *central, struct evhttp_request *request
 	if (keel_buffer_append(&batch->requests, &request, sizeof(struct evhttp_request *)))
 		request_fail(request, central->roster.path, "out of memory");
 	return true;
+}
+
+void audit_log_add(struct central *central, const json_t *records)
+{
+	struct audit_batch *batch = central->stopping ? NULL : batch_get(central, "");
+
+	if (!batch)
+		return;
+	if (roster_format_records(records, "", "", &batch->records))
+		batch->error = -ENOMEM;
+	commit_start(central);
 }
 
 void audit_log_tick(struct central *central)

@@ -187,6 +187,7 @@ static void central_tick(evutil_socket_t fd, short what, void *arg)
 	struct poll *poll;
 
 	audit_log_tick(central);
+	advisories_tick(central);
 	jdk_scan_refresh(central);
 	keel_gauge_set(&broker_metric.jdks_outdated, central->jdks.outdated);
 	STAILQ_FOREACH(poll, &central->polls, link)
@@ -393,24 +394,6 @@ void central_serve(struct central *central, struct evhttp_request *request, cons
 	central_reply_text(request, HTTP_NOTFOUND, "unknown operation");
 }
 
-bool central_revokes(const struct central *central, const struct order_result *result, struct keel_buffer *why)
-{
-	const json_t *revoked = json_object_get(central->state.published, "revoked");
-	const char *nested = wire_nested_find(result->nested, revoked);
-	char served[WIRE_SHA256_SIZE], upstream[WIRE_SHA256_SIZE];
-
-	if (nested) {
-		WIRE_AUTO_JSON json_t *name =
-			wire_printable(wire_text(json_object_get(result->nested, nested), "path"), 300);
-
-		keel_buffer_printf(why, "it contains %s, SHA-256 %s", json_string_value(name) ?: "?", nested);
-		return true;
-	}
-	digest_text_of(&result->object->digests, DIGEST_SHA256, served);
-	keel_hex_encode(result->record->input, DIGEST_SHA256_LEN, upstream);
-	return state_is_revoked(&central->state, served) || state_is_revoked(&central->state, upstream);
-}
-
 int central_alloc(const struct broker_settings *settings, struct central **out, struct keel_buffer *error)
 {
 	struct central *central = calloc(1, sizeof(*central));
@@ -421,6 +404,7 @@ int central_alloc(const struct broker_settings *settings, struct central **out, 
 	STAILQ_INIT(&central->polls);
 	STAILQ_INIT(&central->scan.waiters);
 	central->learned = json_object();
+	central->scanned = json_object();
 	central->audit.stored = json_object();
 	/* an answer must come before the connection's idle timeout */
 	central->poll_seconds = settings->timeout / 2 < WIRE_POLL_SECONDS ? settings->timeout / 2 : WIRE_POLL_SECONDS;
@@ -432,6 +416,7 @@ int central_start(struct central *central, struct event_base *base)
 {
 	jdk_index_build(&central->jdks, central->state.directory, NULL, &central->stopping);
 	jdk_index_read_releases(&central->jdks);
+	advisories_tick(central);
 	central->timer = event_new(base, -1, EV_PERSIST, central_tick, central);
 	return !central->timer || event_add(central->timer, &(struct timeval){ .tv_sec = 1 }) ? -ENOMEM : 0;
 }
@@ -467,7 +452,9 @@ void central_free(struct central **at)
 	if (central->timer)
 		event_free(central->timer);
 	sealed_clear(central);
+	advisories_exit(&central->advisories);
 	json_decref(central->learned);
+	json_decref(central->scanned);
 	json_decref(central->audit.stored);
 	json_decref(central->unarchivable);
 	jdk_index_exit(&central->jdks);

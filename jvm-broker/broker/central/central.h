@@ -8,6 +8,7 @@
 
 #include "jvm-broker/broker/jdk_index.h"
 #include "jvm-broker/broker/order.h"
+#include "jvm-broker/broker/central/advisory.h"
 #include "jvm-broker/broker/central/audit_log.h"
 #include "jvm-broker/broker/central/group.h"
 #include "jvm-broker/broker/central/jdk_scan.h"
@@ -25,7 +26,9 @@ struct central {
 	struct audit_log audit;
 	struct jdk_index jdks;
 	struct jdk_scan scan;
+	struct advisories advisories;
 	json_t *learned; /* for learning.h */
+	json_t *scanned; /* for revoke.h: the libraries of served files, by digest */
 
 	/* borrowed; set before central_start */
 	struct orders *orders;
@@ -64,8 +67,6 @@ void central_free(struct central **central);
 void central_serve(struct central *central, struct evhttp_request *request, const char *address);
 /* Whether the request carries the token of the site or of a group. */
 bool central_authorizes(const struct central *central, struct evhttp_request *request);
-/* Is the file of a successful order, or an archive in it, revoked by its served or upstream digest? Names the archive. */
-bool central_revokes(const struct central *central, const struct order_result *result, struct keel_buffer *why);
 
 void central_reply_text(struct evhttp_request *request, int status, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

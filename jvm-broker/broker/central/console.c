@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "jvm-broker/broker/central/page.h"
+#include "jvm-broker/broker/central/revoke.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/log.h"
 #include "tools/lib/keel/web.h"
@@ -112,8 +113,12 @@ static void revocations_show(struct visit *visit, int ret)
 
 static void form_revoke(struct visit *visit)
 {
-	revocations_show(visit, state_revoke(&visit->console->central->state, visit_field(visit, "sha256"),
-					     visit_field(visit, "reason"), visit->page.user, &visit->error));
+	const struct revoke_request request = { .name = visit_field(visit, "sha256"),
+						.reason = visit_field(visit, "reason"),
+						.actor = visit->page.user };
+	WIRE_AUTO_JSON json_t *result = NULL;
+
+	revocations_show(visit, revoke_run(visit->console->central, &request, &result, &visit->error));
 }
 
 static void form_unrevoke(struct visit *visit)
@@ -133,6 +138,7 @@ static const struct route {
 	{ "/", page_clients },
 	{ "/client", page_client },
 	{ "/libraries", page_libraries },
+	{ "/advisories", page_advisories },
 	{ "/refusals", page_refusals },
 	{ "/policy", page_policy, form_policy },
 	{ "/revocations", page_revocations, form_revoke },
@@ -169,6 +175,7 @@ void console_serve(struct console *console, struct evhttp_request *request, cons
 
 	keel_web_visit_init(&visit.web, console->web, request);
 	visit.page = (struct page){ .state = &console->central->state,
+				    .central = console->central,
 				    .roster = &console->central->roster,
 				    .jdks = &console->central->jdks,
 				    .token = visit.web.token,

@@ -8,6 +8,8 @@
 #include "jvm-broker/broker/broker.h"
 #include "jvm-broker/broker/central/launch.h"
 #include "jvm-broker/broker/central/learning.h"
+#include "jvm-broker/broker/central/revoke.h"
+#include "jvm-broker/wire/library.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/log.h"
@@ -111,8 +113,14 @@ static int verb_learned(struct verb_call *call)
 
 static int verb_revoke(struct verb_call *call)
 {
-	return state_revoke(call->state, wire_text(call->request, "sha256"), wire_text(call->request, "reason"),
-			    call->actor, &call->error);
+	const struct revoke_request request = { .name = wire_text(call->request, "sha256"),
+						.reason = wire_text(call->request, "reason"),
+						.actor = call->actor,
+						.hosts = json_object_get(call->request, "hosts"),
+						.stop = call_flag(call, "stop"),
+						.dry_run = call_flag(call, "dry_run") };
+
+	return revoke_run(call->broker->central, &request, &call->result, &call->error);
 }
 
 static int verb_unrevoke(struct verb_call *call)
@@ -120,8 +128,26 @@ static int verb_unrevoke(struct verb_call *call)
 	return state_unrevoke(call->state, wire_text(call->request, "sha256"), call->actor, &call->error);
 }
 
+static int verb_advisories(struct verb_call *call)
+{
+	WIRE_AUTO_JSON json_t *report = advisories_report(call->broker->central);
+
+	if (!report)
+		return -ENOMEM;
+	/* An empty list would say that nothing is affected. */
+	if (!wire_number(report, "loaded")) {
+		keel_buffer_puts(&call->error,
+				 json_string_value(json_array_get(json_object_get(report, "warnings"), 0)) ?: "");
+		return -ENOENT;
+	}
+	call->result = keel_take(report);
+	return 0;
+}
+
 static int verb_clients(struct verb_call *call)
 {
+	WIRE_AUTO_JSON json_t *selectors =
+		library_revoked_selectors(json_object_get(call->state->published, "revoked"));
 	json_t *list = json_array(), *client;
 	const char *id;
 
@@ -129,6 +155,7 @@ static int verb_clients(struct verb_call *call)
 		json_t *copy = json_copy(client);
 
 		json_object_set_new(copy, "status", json_string(roster_status(client)));
+		json_object_set_new(copy, "revoked", state_revoked_jars(call->state, selectors, client));
 		json_object_set_new(copy, "jdk_update",
 				    json_string(jdk_index_update(&call->broker->central->jdks, client)));
 		json_object_set_new(copy, "current_serial",
@@ -141,11 +168,19 @@ static int verb_clients(struct verb_call *call)
 
 static int verb_library(struct verb_call *call)
 {
+	const struct roster *roster = &call->broker->central->roster;
+	const char *library = wire_text(call->request, "library");
 	size_t total;
-	json_t *uses = roster_find_library(&call->broker->central->roster, wire_text(call->request, "library"),
-					   LIBRARY_USES_MAX, &total);
+	json_t *uses = roster_find_library(roster, library, LIBRARY_USES_MAX, &total);
 
-	call->result = json_pack("{s:I, s:o}", "total", (json_int_t)total, "uses", uses);
+	if (!total && *library_version(library) && !library_selector_is_valid(library)) {
+		json_decref(uses);
+		keel_buffer_printf(&call->error, "\"%s\" is not " WIRE_SELECTOR_FORM, library);
+		return -EINVAL;
+	}
+	call->result = json_pack("{s:I, s:I, s:o}", "total", (json_int_t)total, "unknown",
+				 (json_int_t)(library_selector_is_valid(library) ? roster_count_unknown(roster) : 0),
+				 "uses", uses);
 	return call->result ? 0 : -ENOMEM;
 }
 

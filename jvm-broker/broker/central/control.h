@@ -15,10 +15,11 @@
 	X(groups,    "The groups of clients.") \
 	X(learned,   "The policy that a group has learned: group.") \
 	X(published, "The published policy and revocations: group.") \
-	X(revoke,    "Revoke a JAR: sha256, reason.") \
+	X(revoke,    "Revoke a JAR, library or advisory: sha256, reason, stop, hosts, dry_run.") \
 	X(unrevoke,  "Withdraw a revocation: sha256.") \
 	X(clients,   "The registered clients.") \
-	X(library,   "The clients that run a JAR: library, part of a path or a digest.") \
+	X(library,   "The clients that run a JAR: library, coordinates or part of a path or a digest.") \
+	X(advisories, "The advisories that affect clients.") \
 	X(jdks,      "The secured JDKs and their versions.") \
 	X(audit,     "The newest audit records.") \
 	X(enroll,    "The site file for clients: renew.") \

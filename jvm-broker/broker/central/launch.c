@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "jvm-broker/broker/central/cds.h"
+#include "jvm-broker/broker/central/revoke.h"
 #include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
@@ -159,7 +160,8 @@ static void file_on_ordered(void *arg, struct order_result *result)
 	enum order_outcome outcome = result->outcome;
 	const char *why = result->why;
 
-	if (order_status(outcome) == HTTP_OK && central_revokes(launch->central, result, &revoked)) {
+	if (order_status(outcome) == HTTP_OK &&
+	    central_revokes(launch->central, wire_text(file->description, "path"), result, &revoked)) {
 		outcome = ORDER_REVOKED;
 		why = keel_buffer_text(&revoked) ?: "";
 	}

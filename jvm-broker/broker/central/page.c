@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "jvm-broker/wire/wire.h"
+#include "jvm-broker/broker/central/advisory.h"
+#include "jvm-broker/wire/library.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/html.h"
 
@@ -23,11 +24,10 @@ static void html(struct page *page, const char *markup, ...)
 
 static void page_begin(struct page *page, const char *title)
 {
-	static const char *const links[][2] = { { "/", "Clients" },
-						{ "/libraries", "Libraries" },
-						{ "/refusals", "Refusals" },
-						{ "/policy", "Policy" },
-						{ "/revocations", "Revocations" } };
+	static const char *const links[][2] = {
+		{ "/", "Clients" },          { "/libraries", "Libraries" }, { "/advisories", "Advisories" },
+		{ "/refusals", "Refusals" }, { "/policy", "Policy" },       { "/revocations", "Revocations" }
+	};
 
 	html(page,
 	     "<!DOCTYPE html><html lang=en><meta charset=utf-8><meta name=viewport content='width=device-width'>"
@@ -154,12 +154,18 @@ static void jdks_warn(struct page *page)
 
 static void client_row(struct page *page, const json_t *client)
 {
+	WIRE_AUTO_JSON json_t *selectors =
+		library_revoked_selectors(json_object_get(page->state->published, "revoked"));
+	WIRE_AUTO_JSON json_t *revoked = state_revoked_jars(page->state, selectors, client);
+
 	html(page, "<tr>");
 	client_cells(page, client);
 	html(page, "<td>");
 	client_jdk(page, client);
 	html(page, "<td>%d<td>", (json_int_t)json_array_size(json_object_get(client, "jars")));
 	client_status(page, client);
+	if (json_object_size(revoked))
+		html(page, ", <span class=revoked>has revoked code</span>");
 	html(page, "<td>");
 	client_serial(page, client);
 	html(page, "<td>%t", wire_number(client, "seen"));
@@ -222,11 +228,19 @@ void page_refusals(struct page *page)
 
 static void jar_cells(struct page *page, const json_t *jar)
 {
+	WIRE_AUTO_JSON json_t *selectors =
+		library_revoked_selectors(json_object_get(page->state->published, "revoked"));
 	const char *sha256 = wire_text(jar, "sha256");
+	json_t *library;
+	size_t i;
 
-	html(page, "<td>%s<td><a href='/libraries?search=%s'><code>%s</code></a><td>", wire_text(jar, "path"), sha256,
-	     sha256);
-	if (state_is_revoked(page->state, sha256))
+	html(page, "<td>%s", wire_text(jar, "path"));
+	json_array_foreach(json_object_get(jar, "libraries"), i, library)
+		html(page, "<br><code>%s</code>", json_string_value(library));
+	if (roster_jar_is_unknown(jar))
+		html(page, "<br>libraries unknown");
+	html(page, "<td><a href='/libraries?search=%s'><code>%s</code></a><td>", sha256, sha256);
+	if (state_is_revoked(page->state, sha256) || library_find(jar, selectors))
 		html(page, "<span class=revoked>revoked</span>");
 	else
 		html(page,
@@ -255,7 +269,8 @@ void page_libraries(struct page *page)
 	json_t *use;
 
 	page_begin(page, "Libraries");
-	html(page, "<p>Search for part of a JAR's path or for its SHA-256, to see the clients that run it.</p>");
+	html(page,
+	     "<p>Search for GROUP:ARTIFACT[:VERSIONS], part of a JAR's path or its SHA-256, to see the clients that run it.</p>");
 	search_form(page);
 	html(page, "<table><tr><th>Application<th>Host<th>User<th>Status<th>JAR<th>SHA-256<th>Revocation");
 	json_array_foreach(uses, i, use) {
@@ -266,6 +281,55 @@ void page_libraries(struct page *page)
 		jar_cells(page, use);
 	}
 	table_end(page, total, "No client has reported a JAR.");
+	page_end(page);
+}
+
+static void advisory_rows(struct page *page, json_t *advisory, const json_t *report, size_t *shown)
+{
+	const bool matches = value_matches(advisory, page->search);
+	json_t *fixed, *use, *alias;
+	const char *library;
+	size_t i, k;
+
+	json_object_foreach(json_object_get(advisory, "libraries"), library, fixed)
+		json_array_foreach(json_object_get(json_object_get(report, "libraries"), library), i, use) {
+			json_t *client = json_object_get(json_object_get(report, "clients"),
+							 json_string_value(json_array_get(use, 0)));
+
+			if ((!matches && !value_matches(client, page->search)) || (*shown)++ >= PAGE_ROWS_MAX)
+				continue;
+			html(page, "<tr><td><b>%s</b>", wire_text(advisory, "id"));
+			json_array_foreach(json_object_get(advisory, "aliases"), k, alias)
+				html(page, ", %s", json_string_value(alias));
+			html(page, "<br>%s<td>%s<td><code>%s</code><br>%s<td>%s", wire_text(advisory, "summary"),
+			     wire_text(advisory, "severity"), library, json_string_value(json_array_get(use, 1)),
+			     json_string_length(fixed) ? json_string_value(fixed) : "none known");
+			client_cells(page, client);
+			html(page, "<td>");
+			client_status(page, client);
+		}
+}
+
+void page_advisories(struct page *page)
+{
+	WIRE_AUTO_JSON json_t *report = advisories_report(page->central);
+	json_t *warning, *advisory;
+	size_t shown = 0, i;
+	const char *id;
+
+	page_begin(page, "Advisories");
+	json_array_foreach(json_object_get(report, "warnings"), i, warning)
+		html(page, "<p class=outdated>Warning: %s.</p>", json_string_value(warning));
+	if (wire_number(report, "loaded")) {
+		html(page, "<p>Affected clients: %d. Advisories: %d, the newest of %t UTC.</p>",
+		     wire_number(report, "affected"), wire_number(report, "loaded"), wire_number(report, "newest"));
+		search_form(page);
+		html(page,
+		     "<table><tr><th>Advisory<th>Severity<th>Library<th>Fix<th>Application<th>Host<th>User<th>Status");
+		json_object_foreach(json_object_get(report, "advisories"), id, advisory)
+			advisory_rows(page, advisory, report, &shown);
+		table_end(page, shown, "No advisory affects a known library of a running client.");
+	}
 	page_end(page);
 }
 
@@ -354,16 +418,25 @@ void page_revocations(struct page *page)
 	const char *sha256;
 
 	page_begin(page, "Revocations");
-	html(page, "<p>A revoked JAR loses every right in running JVMs, and the broker no longer serves it.</p>"
-		   "<form method=post action=/revocations>%f<label>SHA-256 <input name=sha256 size=64 required></label>"
-		   "<label>Reason <input name=reason></label><button>Revoke</button></form>"
-		   "<table><tr><th>SHA-256<th>Reason<th>By<th>Time (UTC)<th>Action");
-	json_object_foreach(revoked, sha256, entry)
-		html(page,
-		     "<tr><td><a href='/libraries?search=%s'><code>%s</code></a><td>%s<td>%s<td>%t<td><form method=post action=/unrevoke>"
-		     "%f<input type=hidden name=sha256 value='%s'><button>Withdraw</button></form>",
-		     sha256, sha256, wire_text(entry, "reason"), wire_text(entry, "by"), wire_number(entry, "time"),
-		     sha256);
+	html(page,
+	     "<p>A revoked JAR loses every right in running JVMs, and the broker no longer serves it.</p>"
+	     "<form method=post action=/revocations>%f<label>SHA-256, coordinates or advisory <input name=sha256 size=64 required></label>"
+	     "<label>Reason <input name=reason></label><button>Revoke</button></form>"
+	     "<table><tr><th>SHA-256<th>Reason<th>By<th>Time (UTC)<th>Action");
+	json_object_foreach(revoked, sha256, entry) {
+		const json_t *selector = json_array_get(json_object_get(entry, "selectors"), 0);
+
+		html(page, "<tr><td><a href='/libraries?search=%s'><code>%s</code></a><td>%s<td>%s<td>%t<td>",
+		     json_string_value(selector) ?: sha256, selector ? wire_text(entry, "name") : sha256,
+		     wire_text(entry, "reason"), wire_text(entry, "by"), wire_number(entry, "time"));
+		if (json_object_get(entry, "with"))
+			html(page, "with %s", wire_text(json_object_get(revoked, wire_text(entry, "with")), "name"));
+		else
+			html(page,
+			     "<form method=post action=/unrevoke>"
+			     "%f<input type=hidden name=sha256 value='%s'><button>Withdraw</button></form>",
+			     sha256);
+	}
 	html(page, "</table>");
 	if (!json_object_size(revoked))
 		html(page, "<p>No JAR is revoked.</p>");

@@ -8,7 +8,10 @@
 #include "jvm-broker/broker/central/state.h"
 #include "jvm-broker/broker/jdk_index.h"
 
+struct central;
+
 struct page {
+	const struct central *central;
 	const struct state *state;
 	const struct roster *roster;
 	const struct jdk_index *jdks;
@@ -27,6 +30,7 @@ void page_login(struct page *page);
 void page_clients(struct page *page);
 void page_client(struct page *page);
 void page_libraries(struct page *page);
+void page_advisories(struct page *page);
 void page_refusals(struct page *page);
 void page_policy(struct page *page);
 void page_revocations(struct page *page);

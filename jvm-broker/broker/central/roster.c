@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "jvm-broker/security/security.h"
-#include "jvm-broker/wire/wire.h"
+#include "jvm-broker/wire/library.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
 
@@ -118,17 +118,52 @@ static void clients_evict(struct roster *roster)
 	json_object_del(roster->clients, victim);
 }
 
-static json_t *jars_copy(const json_t *jars)
+static void libraries_copy(json_t *to, const json_t *from, const char *key)
 {
-	json_t *copy = json_array(), *jar;
+	WIRE_AUTO_JSON json_t *valid = json_array();
+	json_t *library;
 	size_t i;
 
-	json_array_foreach(jars, i, jar)
-		if (wire_is_hex(wire_text(jar, "sha256"), WIRE_SHA256_SIZE))
-			json_array_append_new(copy, json_pack("{s:o, s:s}", "path",
-							      wire_printable(wire_text(jar, "path"), ROSTER_TEXT_MAX),
-							      "sha256", wire_text(jar, "sha256")));
-	return copy;
+	json_array_foreach(json_object_get(from, key), i, library)
+		if (library_is_valid(json_string_value(library) ?: ""))
+			json_array_append(valid, library);
+	if (json_array_size(valid))
+		json_object_set(to, key, valid);
+}
+
+static json_t *jars_copy(const json_t *jars)
+{
+	json_t *copies = json_array(), *jar, *copy;
+	size_t i;
+
+	json_array_foreach(jars, i, jar) {
+		if (!wire_is_hex(wire_text(jar, "sha256"), WIRE_SHA256_SIZE))
+			continue;
+		copy = json_pack("{s:o, s:s}", "path", wire_printable(wire_text(jar, "path"), ROSTER_TEXT_MAX),
+				 "sha256", wire_text(jar, "sha256"));
+		libraries_copy(copy, jar, "libraries");
+		libraries_copy(copy, jar, "contains");
+		if (json_is_true(json_object_get(jar, "partial")))
+			json_object_set_new(copy, "partial", json_true());
+		/* A client of release 0.6.0 does not look into its JARs. */
+		if (!json_object_get(copy, "libraries")) {
+			library_add_path(copy, wire_text(jar, "path"));
+			json_object_set_new(copy, "partial", json_true());
+		}
+		json_array_append_new(copies, copy);
+	}
+	return copies;
+}
+
+static json_int_t client_count_unknown(const json_t *client)
+{
+	json_int_t count = json_object_get(client, "unlisted") != NULL;
+	json_t *jar;
+	size_t i;
+
+	json_array_foreach(json_object_get(client, "jars"), i, jar)
+		count += roster_jar_is_unknown(jar);
+	return count;
 }
 
 int roster_register(struct roster *roster, const json_t *description, const char *address, const char *group)
@@ -156,6 +191,11 @@ int roster_register(struct roster *roster, const json_t *description, const char
 			    wire_printable(wire_text(description, "jdk_version"), ROSTER_NAME_MAX));
 	if (*group)
 		json_object_set_new(client, "group", json_string(group));
+	if (json_is_true(json_object_get(description, "stoppable")))
+		json_object_set_new(client, "stoppable", json_true());
+	if (json_is_true(json_object_get(description, "partial")))
+		json_object_set_new(client, "unlisted", json_true());
+	json_object_set_new(client, "unknown", json_integer(client_count_unknown(client)));
 	if (exit_status)
 		json_object_set_new(client, "exit_status", json_integer(json_integer_value(exit_status)));
 	if (json_object_set_new(roster->clients, id, client))
@@ -178,22 +218,48 @@ bool roster_touch(struct roster *roster, const char *id, json_int_t serial)
 }
 
 /* Digests are pasted in either case, between blanks, after "sha256:". A short word such as "db" is part of a name. */
-static bool jar_matches(const json_t *jar, const char *library)
+static bool jar_matches(const json_t *jar, const char *library, const json_t *selectors)
 {
 	const size_t len = strlen(library);
+	json_t *own;
+	size_t i;
 
+	if (library_find(jar, selectors))
+		return true;
+	/* As a part of the text, version 1.2 would also find 1.20. */
+	json_array_foreach(json_object_get(jar, "libraries"), i, own)
+		if (!selectors && strcasestr(json_string_value(own), library))
+			return true;
 	if (len >= ROSTER_DIGEST_MIN && !strncasecmp(wire_text(jar, "sha256"), library, len))
 		return true;
 	return strcasestr(wire_text(jar, "path"), library) != NULL;
 }
 
-static json_t *use_describe(const json_t *client, json_t *jar)
+bool roster_jar_is_unknown(const json_t *jar)
+{
+	return json_object_get(jar, "partial") != NULL;
+}
+
+size_t roster_count_unknown(const struct roster *roster)
+{
+	size_t count = 0;
+	const char *id;
+	json_t *client;
+
+	json_object_foreach(roster->clients, id, client)
+		if (!json_object_get(client, "exit_status"))
+			count += (size_t)wire_number(client, "unknown");
+	return count;
+}
+
+json_t *roster_use(const json_t *client, json_t *jar)
 {
 	json_t *use = json_copy((json_t *)client);
 
 	json_object_del(use, "jars");
 	json_object_set_new(use, "status", json_string(roster_status(client)));
-	json_object_update(use, jar);
+	if (jar)
+		json_object_update(use, jar);
 	return use;
 }
 
@@ -202,18 +268,21 @@ json_t *roster_find_library(const struct roster *roster, const char *text, size_
 	const char *start = text + strspn(text, " \t"), *id;
 	json_t *uses = json_array(), *client, *jar;
 	KEEL_AUTO_FREE char *library = wire_printf("%s", strncasecmp(start, "sha256:", 7) ? start : start + 7);
+	WIRE_AUTO_JSON json_t *selectors = NULL;
 	size_t i;
 
 	for (size_t len = strlen(library); len && strchr(" \t\r\n", library[len - 1]); len--)
 		library[len - 1] = '\0';
+	if (library_selector_is_valid(library))
+		selectors = json_pack("[s]", library);
 	*total = 0;
 	for (int exited = 0; exited < 2; exited++)
 		json_object_foreach(roster->clients, id, client) {
 			if (!!json_object_get(client, "exit_status") != exited)
 				continue;
 			json_array_foreach(json_object_get(client, "jars"), i, jar)
-				if (jar_matches(jar, library) && ++*total <= max)
-					json_array_append_new(uses, use_describe(client, jar));
+				if (jar_matches(jar, library, selectors) && ++*total <= max)
+					json_array_append_new(uses, roster_use(client, jar));
 		}
 	return uses;
 }

@@ -32,9 +32,15 @@ int roster_register(struct roster *roster, const json_t *description, const char
 bool roster_touch(struct roster *roster, const char *id, json_int_t serial);
 /* "running", "exited" or "unreachable" */
 const char *roster_status(const json_t *client);
+/* A new object: the keys of the JAR, which may be NULL, and the keys and status of its client. */
+json_t *roster_use(const json_t *client, json_t *jar);
+/* Whether the JAR may have a library that its description (library.h) does not name. */
+bool roster_jar_is_unknown(const json_t *jar);
+/* How many such JARs the clients have that have not exited. A list that a client had to cut counts as one. */
+size_t roster_count_unknown(const struct roster *roster);
 /*
- * The JARs of all clients whose path contains the text, or whose digest begins with it; those of exited clients last.
- * Returns a new array of at most max. Each has the path and sha256 of the JAR, and the keys and status of its client.
+ * The JARs of all clients whose path or coordinates contain the text, whose digest begins with it, or that have a
+ * library that it selects; those of exited clients last. Returns a new array of at most max uses.
  */
 json_t *roster_find_library(const struct roster *roster, const char *text, size_t max, size_t *total);
 /* Appends a client's records as lines of the audit file. Returns 0 or -ENOMEM. */

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "jvm-broker/security/security.h"
+#include "jvm-broker/wire/library.h"
 #include "jvm-broker/wire/tree.h"
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/disk.h"
@@ -119,6 +120,17 @@ bool state_is_revoked(const struct state *state, const char *sha256)
 	return json_object_get(json_object_get(state->published, "revoked"), sha256) != NULL;
 }
 
+json_t *state_revoked_jars(const struct state *state, const json_t *selectors, const json_t *client)
+{
+	json_t *revoked = json_object(), *jar;
+	size_t i;
+
+	json_array_foreach(json_object_get(client, "jars"), i, jar)
+		if (state_is_revoked(state, wire_text(jar, "sha256")) || library_find(jar, selectors))
+			json_object_set_new(revoked, wire_text(jar, "sha256"), json_true());
+	return revoked;
+}
+
 /* The serial number follows the clock, so a change after restoring a backup is still newer than what clients have. */
 json_int_t state_next_serial(const struct state *state)
 {
@@ -198,8 +210,7 @@ int state_publish(struct state *state, const char *name, const char *text, bool 
 	return ret;
 }
 
-/* Accepts a digest as people paste it: in either case, between blanks, after "sha256:". */
-static int digest_parse(const char *text, char out[WIRE_SHA256_SIZE], struct keel_buffer *error)
+bool state_digest_parse(const char *text, char out[WIRE_SHA256_SIZE])
 {
 	const char *digits = text + strspn(text, " \t");
 	size_t len;
@@ -207,64 +218,123 @@ static int digest_parse(const char *text, char out[WIRE_SHA256_SIZE], struct kee
 	if (!strncasecmp(digits, "sha256:", 7))
 		digits += 7;
 	len = strspn(digits, "0123456789abcdefABCDEF");
-	if (len != WIRE_SHA256_SIZE - 1 || digits[len + strspn(digits + len, " \t\r\n")]) {
-		WIRE_AUTO_JSON json_t *shown = wire_printable(text, 100);
-
-		keel_buffer_printf(error,
-				   "\"%s\" is not a SHA-256 digest of 64 hexadecimal digits; sha256sum prints one",
-				   json_string_value(shown) ?: "");
-		return -EINVAL;
-	}
+	if (len != WIRE_SHA256_SIZE - 1 || digits[len + strspn(digits + len, " \t\r\n")])
+		return false;
 	for (size_t i = 0; i < len; i++)
 		out[i] = (char)tolower((unsigned char)digits[i]);
 	out[len] = '\0';
-	return 0;
+	return true;
 }
 
-int state_revoke(struct state *state, const char *digest, const char *reason, const char *actor,
-		 struct keel_buffer *error)
+/* Libraries have the digest of their name, so clients keep and withdraw them like JARs, and older ones ignore them. */
+static void revocation_key(const char *name, char key[WIRE_SHA256_SIZE])
+{
+	if (!state_digest_parse(name, key))
+		wire_sha256(name, strlen(name), key);
+}
+
+/* Returns the entry, or NULL. A repetition gets a new number too, to outlast a withdrawal that this broker has missed. */
+static json_t *revoked_add(json_t *next, const char *key, const struct revocation *revocation, json_int_t serial)
+{
+	json_t *revoked = json_object_get(next, "revoked");
+
+	if (!json_object_get(revoked, key))
+		json_object_set_new(revoked, key,
+				    json_pack("{s:I, s:s, s:o}", "time", (json_int_t)time(NULL), "by",
+					      revocation->actor, "reason",
+					      wire_printable(revocation->reason, STATE_REASON_MAX)));
+	if (json_object_set_new(json_object_get(revoked, key), "serial", json_integer(serial)))
+		return NULL;
+	json_object_del(json_object_get(next, "withdrawn"), key);
+	return json_object_get(revoked, key);
+}
+
+int state_revoke(struct state *state, const struct revocation *revocation, struct keel_buffer *error)
 {
 	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
 	const json_int_t serial = state_next_serial(state);
-	char sha256[WIRE_SHA256_SIZE];
-	json_t *revoked = json_object_get(next, "revoked");
-	int ret = digest_parse(digest, sha256, error);
+	char key[WIRE_SHA256_SIZE];
+	json_t *entry, *value;
+	const char *id;
+	int ret = 0;
 
-	if (ret)
-		return ret;
-	if (!state_is_revoked(state, sha256))
-		json_object_set_new(revoked, sha256,
-				    json_pack("{s:I, s:s, s:o}", "time", (json_int_t)time(NULL), "by", actor, "reason",
-					      wire_printable(reason, STATE_REASON_MAX)));
-	/* A repetition gets a new number too, to outlast a withdrawal that this broker has missed. */
-	if (json_object_set_new(json_object_get(revoked, sha256), "serial", json_integer(serial)))
+	revocation_key(revocation->name, key);
+	entry = revoked_add(next, key, revocation, serial);
+	if (!entry)
 		return -ENOMEM;
-	json_object_del(json_object_get(next, "withdrawn"), sha256);
-	ret = state_commit(state, next, serial, actor, error);
-	if (!ret)
-		keel_log(KEEL_LOG_NOTICE, "revoked a JAR", "sha256", sha256, "by", actor, "reason", reason, NULL);
+	json_object_del(entry, "with");
+	if (revocation->selectors)
+		ret |= json_object_update_new(entry, json_pack("{s:s, s:O}", "name", revocation->name, "selectors",
+							       revocation->selectors));
+	json_object_foreach(revocation->jars, id, value) {
+		/* A JAR that is revoked already outlasts the withdrawal of these libraries. */
+		entry = revoked_add(next, id, revocation, serial);
+		if (!entry || !state_is_revoked(state, id))
+			ret |= json_object_set_new(entry, "with", json_string(key));
+	}
+	json_object_foreach(revocation->stop, id, value) {
+		if (!json_object_get(next, "stop"))
+			json_object_set_new(next, "stop", json_object());
+		ret |= json_object_set_new(json_object_get(next, "stop"), id, json_string(key));
+	}
+	if (ret)
+		return -ENOMEM;
+	ret = state_commit(state, next, serial, revocation->actor, error);
+	if (!ret && revocation->selectors)
+		keel_log(KEEL_LOG_NOTICE, "revoked libraries", "name", revocation->name, "by", revocation->actor,
+			 "reason", revocation->reason, NULL);
+	else if (!ret)
+		keel_log(KEEL_LOG_NOTICE, "revoked a JAR", "sha256", key, "by", revocation->actor, "reason",
+			 revocation->reason, NULL);
 	return ret;
 }
 
-int state_unrevoke(struct state *state, const char *digest, const char *actor, struct keel_buffer *error)
+static int withdrawal_check(const struct state *state, const char *name, const char *key, struct keel_buffer *error)
 {
-	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
-	const json_int_t serial = state_next_serial(state);
-	char sha256[WIRE_SHA256_SIZE];
-	int ret = digest_parse(digest, sha256, error);
+	const json_t *revoked = json_object_get(state->published, "revoked"), *entry = json_object_get(revoked, key);
+	WIRE_AUTO_JSON json_t *shown = wire_printable(name, 100);
 
-	if (ret)
-		return ret;
-	if (json_object_del(json_object_get(next, "revoked"), sha256)) {
-		keel_buffer_printf(error, "%s is not revoked", sha256);
+	if (!entry) {
+		keel_buffer_printf(error, "%s is not revoked; dvmctl broker published lists the revocations",
+				   json_string_value(shown) ?: "");
 		return -ENOENT;
 	}
-	/* Clients keep a revocation until a state names it here. */
-	if (json_object_set_new(json_object_get(next, "withdrawn"), sha256, json_integer(serial)))
-		return -ENOMEM;
+	if (json_object_get(entry, "with")) {
+		keel_buffer_printf(error, "%s is revoked with its library; withdraw %s instead", key,
+				   wire_text(json_object_get(revoked, wire_text(entry, "with")), "name"));
+		return -EINVAL;
+	}
+	return 0;
+}
+
+int state_unrevoke(struct state *state, const char *name, const char *actor, struct keel_buffer *error)
+{
+	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
+	json_t *revoked = json_object_get(next, "revoked"), *stop = json_object_get(next, "stop"), *entry;
+	const json_int_t serial = state_next_serial(state);
+	char key[WIRE_SHA256_SIZE];
+	const char *id;
+	void *following;
+	int ret;
+
+	revocation_key(name, key);
+	ret = withdrawal_check(state, name, key, error);
+	if (ret)
+		return ret;
+	json_object_foreach_safe(revoked, following, id, entry) {
+		if (strcmp(id, key) != 0 && strcmp(wire_text(entry, "with"), key) != 0)
+			continue;
+		/* Clients keep a revocation until a state names it here. */
+		if (json_object_set_new(json_object_get(next, "withdrawn"), id, json_integer(serial)))
+			return -ENOMEM;
+		json_object_del(revoked, id);
+	}
+	json_object_foreach_safe(stop, following, id, entry)
+		if (!strcmp(json_string_value(entry) ?: "", key))
+			json_object_del(stop, id);
 	ret = state_commit(state, next, serial, actor, error);
 	if (!ret)
-		keel_log(KEEL_LOG_NOTICE, "withdrew a revocation", "sha256", sha256, "by", actor, NULL);
+		keel_log(KEEL_LOG_NOTICE, "withdrew a revocation", "sha256", key, "by", actor, NULL);
 	return ret;
 }
 

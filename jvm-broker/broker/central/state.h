@@ -14,7 +14,7 @@
 
 struct state {
 	char *directory;
-	json_t *published; /* type, format, serial, policy (null before the first), policy_serial, mode, revoked, withdrawn */
+	json_t *published; /* type, format, serial, policy (null before the first), policy_serial, mode, revoked, withdrawn, stop */
 	json_t *access;             /* format, token, users */
 	json_t *groups;             /* format, serial, groups, site: group.h */
 	void (*changed)(void *arg); /* the serial number has grown */
@@ -29,13 +29,26 @@ json_int_t state_serial(const struct state *state);
 /* NULL before the first policy is published. */
 const char *state_policy(const struct state *state);
 bool state_is_revoked(const struct state *state, const char *sha256);
+/* A new object with the digests of the client's revoked JARs as keys. selectors is from library_revoked_selectors. */
+json_t *state_revoked_jars(const struct state *state, const json_t *selectors, const json_t *client);
 
 /* name stands for the text in errors; actor is recorded. audit: clients record violations without refusing them. */
 int state_publish(struct state *state, const char *name, const char *text, bool audit, const char *actor,
 		  struct keel_buffer *error);
-int state_revoke(struct state *state, const char *digest, const char *reason, const char *actor,
-		 struct keel_buffer *error);
-int state_unrevoke(struct state *state, const char *digest, const char *actor, struct keel_buffer *error);
+
+struct revocation {
+	const char *name;  /* a digest, or else what the operator calls the libraries */
+	json_t *selectors; /* of the libraries (library.h); NULL for a digest */
+	json_t *jars;      /* by digest: the known JARs that have the libraries */
+	json_t *stop;      /* by ID: the clients to stop */
+	const char *reason, *actor;
+};
+
+/* Accepts a digest as people paste it: in either case, between blanks, after "sha256:". */
+bool state_digest_parse(const char *text, char out[WIRE_SHA256_SIZE]);
+int state_revoke(struct state *state, const struct revocation *revocation, struct keel_buffer *error);
+/* Also withdraws the JARs that were revoked with the libraries, and the orders to stop. */
+int state_unrevoke(struct state *state, const char *name, const char *actor, struct keel_buffer *error);
 
 /* For group.c: the serial number of the next change, in any group. */
 json_int_t state_next_serial(const struct state *state);
