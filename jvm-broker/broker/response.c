@@ -6,11 +6,19 @@
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/http_struct.h>
+#include <errno.h>
 #include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
 
 #include "jvm-broker/broker/access.h"
+#include "jvm-broker/broker/cache.h"
+#include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/container.h"
 #include "tools/lib/keel/http_admission.h"
+
+#define SMALL 65536 /* octets: what is smaller is read, not mapped */
 
 struct watch {
 	struct keel_http_response response;
@@ -60,4 +68,56 @@ void response_send_interim(struct evhttp_request *request)
 	bufferevent_setcb(stream, on_read, NULL, on_event, arg);
 	if (!bufferevent_write(stream, interim, sizeof(interim) - 1))
 		bufferevent_enable(stream, EV_WRITE);
+}
+
+const char *response_type(const char *name)
+{
+	static const struct {
+		const char *suffix, *type;
+	} types[] = { { ".jar", "application/java-archive" },
+		      { ".pom", "text/xml" },
+		      { ".xml", "text/xml" },
+		      { ".attestation", "application/json" },
+		      { ".p7s", "application/pkcs7-signature" },
+		      { ".pem", "application/x-pem-file" } };
+	const char *dot = strrchr(name, '.');
+
+	for (size_t i = 0; dot && i < KEEL_COUNT(types); i++)
+		if (!strcmp(dot, types[i].suffix))
+			return types[i].type;
+	return "application/octet-stream";
+}
+
+int response_add_object(struct evbuffer *body, struct cached *object)
+{
+	struct evbuffer_iovec room;
+	int fd;
+
+	if (!object->size)
+		return 0;
+	if (object->size >= SMALL) {
+		fd = keel_take_fd(object->fd);
+		if (!evbuffer_add_file(body, fd, 0, (off_t)object->size))
+			return 0;
+		close(fd);
+		return -ENOMEM;
+	}
+	if (evbuffer_reserve_space(body, (ssize_t)object->size, &room, 1) != 1 ||
+	    pread(object->fd, room.iov_base, object->size, 0) != (ssize_t)object->size)
+		return -EIO;
+	room.iov_len = object->size;
+	return evbuffer_commit_space(body, &room, 1);
+}
+
+/* Update tools take the age of a release from this header. RFC 9110 8.8.2.1 forbids a date in the future. */
+void response_add_modified(struct evhttp_request *request, uint64_t modified)
+{
+	const time_t now = time(NULL), date = modified < (uint64_t)now ? (time_t)modified : now;
+	char text[32];
+	struct tm parts;
+
+	if (!modified || !gmtime_r(&date, &parts))
+		return;
+	evutil_date_rfc1123(text, sizeof(text), &parts);
+	evhttp_add_header(evhttp_request_get_output_headers(request), "Last-Modified", text);
 }

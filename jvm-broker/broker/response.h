@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What libevent's server lacks around a response that other code sends. For the thread of the request's event base. */
+/* The parts of a response, and what libevent's server lacks around it. For the thread of the request's event base. */
 #ifndef JVM_BROKER_BROKER_RESPONSE_H
 #define JVM_BROKER_BROKER_RESPONSE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
+struct cached;
+struct evbuffer;
 struct evhttp_request;
 
 /*
@@ -17,5 +20,12 @@ bool response_watch(struct evhttp_request *request, void (*ended)(void *arg), vo
  * is gone, or may mistake it for the response.
  */
 void response_send_interim(struct evhttp_request *request);
+
+/* The media type of a file, by its name. */
+const char *response_type(const char *name);
+/* Appends the content of an object, whose descriptor the buffer may take. Returns 0 on success. */
+int response_add_object(struct evbuffer *body, struct cached *object);
+/* Sets Last-Modified, in seconds since 1970; 0 = unknown. */
+void response_add_modified(struct evhttp_request *request, uint64_t modified);
 
 #endif

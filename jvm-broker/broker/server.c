@@ -32,7 +32,6 @@
 #define SOCKETS_MOST 64
 #define PHRASE_MAX 600       /* bytes of a status line's reason */
 #define INTERIM_MAX_MS 15000 /* half of Gradle's read timeout */
-#define SMALL 65536          /* octets: what is smaller is read, not mapped */
 
 struct server {
 	struct event_base *base;
@@ -163,24 +162,6 @@ static void reply_text(struct visit *v, int status, const char *text, const char
 	reply_with_phrase(v, status, status == HTTP_NOTFOUND ? NULL : phrase, "text/plain; charset=utf-8", body);
 }
 
-static const char *type_of(const char *name)
-{
-	static const struct {
-		const char *suffix, *type;
-	} types[] = { { ".jar", "application/java-archive" },
-		      { ".pom", "text/xml" },
-		      { ".xml", "text/xml" },
-		      { ".attestation", "application/json" },
-		      { ".p7s", "application/pkcs7-signature" },
-		      { ".pem", "application/x-pem-file" } };
-	const char *dot = strrchr(name, '.');
-
-	for (size_t i = 0; dot && i < KEEL_COUNT(types); i++)
-		if (!strcmp(dot, types[i].suffix))
-			return types[i].type;
-	return "application/octet-stream";
-}
-
 /* What was asked for has these digests. True: that is all there is to say. */
 static bool answer_by_digest(struct visit *v, const struct digests *digests)
 {
@@ -207,41 +188,6 @@ static bool answer_by_digest(struct visit *v, const struct digests *digests)
 	return true;
 }
 
-/* The octets of an object, whose descriptor the buffer may take */
-static int add_object(struct evbuffer *body, struct cached *object)
-{
-	struct evbuffer_iovec room;
-	int fd;
-
-	if (!object->size)
-		return 0;
-	if (object->size >= SMALL) {
-		fd = keel_take_fd(object->fd);
-		if (!evbuffer_add_file(body, fd, 0, (off_t)object->size))
-			return 0;
-		close(fd);
-		return -ENOMEM;
-	}
-	if (evbuffer_reserve_space(body, (ssize_t)object->size, &room, 1) != 1 ||
-	    pread(object->fd, room.iov_base, object->size, 0) != (ssize_t)object->size)
-		return -EIO;
-	room.iov_len = object->size;
-	return evbuffer_commit_space(body, &room, 1);
-}
-
-/* Update tools take the age of a release from this header. RFC 9110 8.8.2.1 forbids a date in the future. */
-static void visit_add_modified(struct visit *v, uint64_t modified)
-{
-	const time_t now = time(NULL), date = modified < (uint64_t)now ? (time_t)modified : now;
-	char text[32];
-	struct tm parts;
-
-	if (!modified || !gmtime_r(&date, &parts))
-		return;
-	evutil_date_rfc1123(text, sizeof(text), &parts);
-	evhttp_add_header(evhttp_request_get_output_headers(v->request), "Last-Modified", text);
-}
-
 static void on_ordered(void *arg, struct order_result *result)
 {
 	struct visit *v = arg;
@@ -266,12 +212,12 @@ static void on_ordered(void *arg, struct order_result *result)
 			   result->outcome == ORDER_MISSING || result->outcome == ORDER_FAILED ? "" : result->why);
 		return;
 	}
-	visit_add_modified(v, result->record->modified);
+	response_add_modified(v->request, result->record->modified);
 	if (answer_by_digest(v, &result->object->digests))
 		return;
 	body = evbuffer_new();
-	if (body && !add_object(body, result->object)) {
-		reply(v, HTTP_OK, type_of(v->path.name), body);
+	if (body && !response_add_object(body, result->object)) {
+		reply(v, HTTP_OK, response_type(v->path.name), body);
 		return;
 	}
 	if (body)
@@ -298,7 +244,7 @@ static void answer_file(struct visit *v, const struct site_file *file)
 	body = evbuffer_new();
 	if (body && !evbuffer_add_reference(body, file->octets.data, file->octets.len, let_go, v->site))
 		site_get(v->site);
-	reply(v, HTTP_OK, type_of(v->path.name), body);
+	reply(v, HTTP_OK, response_type(v->path.name), body);
 }
 
 /* ---- requests ------------------------------------------------------------------------------------------------------------------------------ */
