@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <event2/http.h>
+#include <event2/http_struct.h>
 #include <fcntl.h>
 #include <openssl/crypto.h>
 #include <stdio.h>
@@ -121,23 +122,25 @@ static bool authorization_is_valid(const struct access *access, const char *fiel
 	return valid;
 }
 
-/* RFC 7239, and the fields that proxies used before it */
-bool access_is_forwarded(const struct evkeyvalq *headers)
+bool access_is_forwarded(struct evhttp_request *request)
 {
-	static const char *const fields[] = { "Forwarded", "X-Forwarded-For", "X-Real-IP" };
+	/* RFC 7239, RFC 9110 7.6.3, and the fields that proxies used before the former */
+	static const char *const fields[] = { "Forwarded", "Via", "X-Forwarded-For", "X-Real-IP" };
 
 	for (size_t i = 0; i < KEEL_COUNT(fields); i++)
-		if (evhttp_find_header(headers, fields[i]))
+		if (evhttp_find_header(evhttp_request_get_input_headers(request), fields[i]))
 			return true;
-	return false;
+	/* By default, nginx adds none of them, but speaks HTTP/1.0, which no build tool and no JDK does. */
+	return !request->minor;
 }
 
-bool access_admits(const struct access *access, const char *address, const struct evkeyvalq *headers)
+bool access_admits(const struct access *access, const char *address, struct evhttp_request *request)
 {
+	const struct evkeyvalq *headers = evhttp_request_get_input_headers(request);
 	const struct in6_addr peer = keel_networks_address_parse(address);
 
 	/* A proxy's address says nothing about its client, and a client can forge the address in a field. */
-	if (keel_networks_contain(&access->networks, &peer) && !access_is_forwarded(headers))
+	if (keel_networks_contain(&access->networks, &peer) && !access_is_forwarded(request))
 		return true;
 	return authorization_is_valid(access, evhttp_find_header(headers, "Authorization"));
 }

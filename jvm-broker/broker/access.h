@@ -17,9 +17,9 @@ struct access {
 int access_init(const struct broker_settings *s, struct access *access, struct keel_buffer *error);
 void access_exit(struct access *access);
 
-/* address is the numeric one of the peer; headers are those of its request. */
-bool access_admits(const struct access *access, const char *address, const struct evkeyvalq *headers);
+/* address is the numeric one of the request's peer. */
+bool access_admits(const struct access *access, const char *address, struct evhttp_request *request);
 /* Has a proxy passed the request on? */
-bool access_is_forwarded(const struct evkeyvalq *headers);
+bool access_is_forwarded(struct evhttp_request *request);
 
 #endif

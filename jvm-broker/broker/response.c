@@ -5,7 +5,6 @@
 #include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/http.h>
-#include <event2/http_struct.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,7 +57,7 @@ void response_send_interim(struct evhttp_request *request)
 	void *arg;
 
 	/* HTTP/1.0 has no interim responses, and not every proxy expects one. */
-	if (!connection || !request->minor || access_is_forwarded(evhttp_request_get_input_headers(request)))
+	if (!connection || access_is_forwarded(request))
 		return;
 	stream = evhttp_connection_get_bufferevent(connection);
 	if (evbuffer_get_length(bufferevent_get_output(stream)))

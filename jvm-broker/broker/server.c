@@ -274,7 +274,7 @@ static bool request_wants_revalidation(struct evhttp_request *request)
 
 static bool visit_is_admitted(const struct visit *v)
 {
-	if (access_admits(&v->site->access, v->client, evhttp_request_get_input_headers(v->request)))
+	if (access_admits(&v->site->access, v->client, v->request))
 		return true;
 	return v->server->central && central_authorizes(v->server->central, v->request);
 }

@@ -65,7 +65,7 @@ static void request_serve(struct evhttp_request *request, void *arg)
 	exchange_read(request);
 	keel_web_visit_init(&visit, server.web, request);
 	require(!visit.user && !keel_web_form_is_own(&visit));
-	require(!access_admits(&server.access, "192.0.2.1", evhttp_request_get_input_headers(request)));
+	require(!access_admits(&server.access, "192.0.2.1", request));
 	keel_web_password_hash(keel_web_field(&visit, "password"), hash);
 	keel_web_visit_exit(&visit);
 	keel_http_reply(request, HTTP_OK, "text/plain", "", 0);
