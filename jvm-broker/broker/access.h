@@ -3,7 +3,7 @@
 #ifndef JVM_BROKER_BROKER_ACCESS_H
 #define JVM_BROKER_BROKER_ACCESS_H
 
-#include <event2/keyvalq_struct.h>
+#include <event2/http.h>
 
 #include "jvm-broker/broker/settings.h"
 #include "tools/lib/keel/networks.h"

@@ -52,9 +52,12 @@ int originals_revoke(struct state *state, struct cache *cache, struct keel_buffe
 	}
 	json_object_foreach(originals, sha256, reason) {
 		const bool is_withdrawn = json_object_get(json_object_get(state->published, "withdrawn"), sha256);
+		const struct revocation revocation = { .name = sha256,
+						       .reason = json_string_value(reason),
+						       .actor = "jvm-broker" };
 
 		if (!ret && !is_withdrawn && !state_is_revoked(state, sha256))
-			ret = state_revoke(state, sha256, json_string_value(reason), "jvm-broker", error);
+			ret = state_revoke(state, &revocation, error);
 	}
 	return ret;
 }
