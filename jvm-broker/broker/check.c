@@ -22,12 +22,14 @@ static int site_check(const struct keel_preflight *check, const struct broker_se
 	KEEL_CLEANUP(site_put) struct site *site = NULL;
 	int ret;
 
+	ret = upstream_init(s, &upstream, check->error);
+	if (ret)
+		return ret;
+	upstream_log_advice(&upstream);
 	if (!keel_preflight_key_pair_is_absent(s->certificate, s->key))
 		return site_new(s, NULL, &site, check->error);
 	/* Before the first start there is no signing key to build a whole site with. */
-	ret = upstream_init(s, &upstream, check->error);
-	if (!ret)
-		ret = policy_init(s, &policy, check->error);
+	ret = policy_init(s, &policy, check->error);
 	if (!ret)
 		ret = keel_preflight_key_pair_creatable(check, "signing.certificate", s->certificate);
 	return ret ? ret : keel_preflight_key_pair_creatable(check, "signing.key", s->key);

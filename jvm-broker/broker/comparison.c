@@ -37,36 +37,48 @@ struct comparison {
 	uint64_t since, started;
 	int error;
 	json_int_t unchanged, changed, unknown;
+	json_int_t repaired; /* among the unchanged */
 	json_t *findings;
 	unsigned failures[]; /* by source */
 };
 
 /* A notice of an outage is not a replacement, whose remedy would drop the only good copy. */
-static int download_compare(int fd, const char *path, const struct release *release, struct keel_buffer *why)
+static int content_compare(const void *data, size_t len, const char *path, const struct release *release,
+			   struct keel_buffer *why)
 {
-	const size_t len = (size_t)lseek(fd, 0, SEEK_END);
 	uint8_t digest[DIGEST_SHA256_LEN];
-	const void *data = "";
-	bool is_plausible;
 
-	if (len)
-		data = mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0);
-	if (data == MAP_FAILED)
-		return -errno;
 	digest_sha256(data, len, digest);
-	is_plausible = maven_is_plausible(path, data, len);
-	if (len)
-		munmap((void *)data, len);
 	if (!memcmp(digest, release->record.input, sizeof(digest)))
 		return 0;
-	if (is_plausible)
+	if (maven_is_plausible(path, data, len))
 		return -EEXIST;
 	keel_buffer_puts(why, "the response differs, and does not look like a file with that suffix");
 	return -EPROTO;
 }
 
-/* Returns 0 if upstream has the first bytes, -EEXIST if it has others, or an error of the download. */
-static int release_compare(struct comparison *c, const char *path, const struct release *release,
+static int download_compare(struct comparison *c, struct upstream_download *d, const struct release *release,
+			    bool is_damaged, struct keel_buffer *why)
+{
+	const size_t len = (size_t)lseek(d->fd, 0, SEEK_END);
+	const void *data = "";
+	int ret;
+
+	if (len)
+		data = mmap(NULL, len, PROT_READ, MAP_PRIVATE, d->fd, 0);
+	if (data == MAP_FAILED)
+		return -errno;
+	ret = content_compare(data, len, d->name, release, why);
+	if (!ret && is_damaged)
+		ret = releases_keep(c->comparer->broker->releases, &c->site->upstream, d->name, &release->record, data,
+				    len, &d->memo);
+	if (len)
+		munmap((void *)data, len);
+	return ret;
+}
+
+/* Returns 0 if upstream has the first bytes, which then replace a damaged copy, -EEXIST if it has others, or an error. */
+static int release_compare(struct comparison *c, const char *path, const struct release *release, bool is_damaged,
 			   struct keel_buffer *why)
 {
 	struct cache_name record = release->record;
@@ -86,6 +98,8 @@ static int release_compare(struct comparison *c, const char *path, const struct 
 	if (ret)
 		return ret;
 	download.fd = fd;
+	if (is_damaged)
+		record.validator[0] = '\0';
 	ret = upstream_get_from(&c->site->upstream, record.source, &download, why);
 	if (ret == -ETIMEDOUT || ret == -EHOSTUNREACH || ret == -EBUSY)
 		c->failures[record.source]++;
@@ -93,7 +107,17 @@ static int release_compare(struct comparison *c, const char *path, const struct 
 		c->failures[record.source] = 0;
 	if (ret)
 		return ret == FETCH_NOT_MODIFIED ? 0 : ret;
-	return download_compare(fd, path, release, why);
+	return download_compare(c, &download, release, is_damaged, why);
+}
+
+/* Without its record, a request reads the whole copy before it serves it, and fetches a damaged one again. */
+static void release_withdraw(struct comparison *c, const char *path)
+{
+	char name[PATH_MOST + 2];
+
+	keel_log(KEEL_LOG_WARNING, "the copy of a release is damaged; fetching it again", "path", path, NULL);
+	cache_remember(c->comparer->broker->cache, release_record_name(path, name),
+		       &(struct cache_name){ .source = UPSTREAM_NO_SOURCE });
 }
 
 static void finding_add(struct comparison *c, const char *path, const char *state, const char *why)
@@ -106,20 +130,28 @@ static void comparison_add(struct comparison *c, const char *path)
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
 	KEEL_CLEANUP(release_close) struct release release;
 	int ret = releases_find(c->comparer->broker->releases, &c->site->upstream, path, &release);
+	bool is_damaged;
 
 	/* It was dropped after the listing, or upstream.mutable names it by now. */
 	if (ret == -ENOENT || !site_keeps_first_bytes(c->site, path))
 		return;
+	is_damaged = !ret && release.content.size && !release_is_intact(&release);
+	if (is_damaged)
+		release_withdraw(c, path);
 	if (!ret)
-		ret = release_compare(c, path, &release, &why);
+		ret = release_compare(c, path, &release, is_damaged, &why);
+	if (ret && is_damaged)
+		keel_buffer_printf(&why, "%sthe kept copy is damaged", why.len ? "; " : "");
 	if (!ret) {
 		c->unchanged++;
+		if (is_damaged && ++c->repaired <= FINDINGS_MAX)
+			finding_add(c, path, "repaired", "the kept copy was damaged");
 	} else if (ret == -EEXIST || ret == -ENOENT) {
 		const char *change = ret == -EEXIST ? "replaced" : "removed";
 
 		release_report_change(path, change);
 		if (++c->changed <= FINDINGS_MAX)
-			finding_add(c, path, change, "");
+			finding_add(c, path, change, why.len ? keel_buffer_text(&why) : "");
 	} else if (++c->unknown <= FINDINGS_MAX) {
 		finding_add(c, path, "unknown", why.len ? keel_buffer_text(&why) : strerror(-ret));
 	}

@@ -255,7 +255,7 @@ static int on_start(struct keel_service *service, const void *settings, void **s
 	ret = ret ?: serve_central(b) ?: control_start(b, &error);
 	if (ret)
 		return failed("cannot start", ret, &error);
-	upstream_log_reserved(&b->site->upstream);
+	upstream_log_advice(&b->site->upstream);
 	keel_service_status(service, "serving %s", b->site->upstream.from);
 	return 0;
 }
@@ -275,7 +275,7 @@ static int on_reload(struct keel_service *service, const void *settings, const v
 		ret = server_reload_tls(b->server, &error) ?: site_replace(b, settings, &error);
 	if (ret)
 		return failed("reload", ret, &error);
-	upstream_log_reserved(&b->site->upstream);
+	upstream_log_advice(&b->site->upstream);
 	keel_service_status(service, "serving %s", b->site->upstream.from);
 	return 0;
 }

@@ -22,12 +22,24 @@ struct merge {
 	struct metadata metadata;   /* all lists, once there is a second */
 };
 
+bool merge_is_possible(const struct upstream *u, const char *name)
+{
+	size_t allowed = 0;
+
+	/* Without a route, a public repository could add a higher version to a private library. */
+	if (!maven_is_list(name) || !routes_cover(u->routes, u->routes_n, name))
+		return false;
+	for (size_t i = 0; i < u->n; i++)
+		allowed += routes_allow(u->routes, u->routes_n, name, i);
+	return allowed > 1;
+}
+
 bool merge_is_needed(const struct upstream *u, const char *name, struct merge_plan *plan)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer states = { 0 };
 	uint8_t digest[DIGEST_SHA256_LEN];
 
-	if (!maven_is_list(name))
+	if (!merge_is_possible(u, name))
 		return false;
 	*plan = (struct merge_plan){ .is_settled = true, .validator = { VALIDATOR_MARK } };
 	for (size_t i = 0; i < u->n; i++) {
@@ -35,7 +47,7 @@ bool merge_is_needed(const struct upstream *u, const char *name, struct merge_pl
 		KEEL_AUTO_CLOSE int fd = -1;
 		struct stat st;
 
-		if (!upstream_is_asked(u, i, name))
+		if (!routes_allow(u->routes, u->routes_n, name, i))
 			continue;
 		if (u->sources[i].remote) {
 			plan->remote++;
@@ -144,7 +156,7 @@ int merge_get(const struct upstream *u, const struct merge_plan *plan, struct up
 	int ret = 0;
 
 	for (uint32_t i = 0; i < u->n && !ret; i++)
-		if (upstream_is_asked(u, i, d->name))
+		if (routes_allow(u->routes, u->routes_n, d->name, i))
 			ret = merge_add(&merge, u, i, d, error);
 	if (ret)
 		return ret;

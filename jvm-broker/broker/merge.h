@@ -12,7 +12,9 @@ struct merge_plan {
 	char validator[CACHE_VALIDATOR_MOST]; /* of the result */
 };
 
-/* Is the file such a list? Then it fills the plan. It does no network I/O. */
+/* Is the file a list whose route names several repositories? */
+bool merge_is_possible(const struct upstream *u, const char *name);
+/* Is it, and may several of them have it now? Then it fills the plan. It does no network I/O. */
 bool merge_is_needed(const struct upstream *u, const char *name, struct merge_plan *plan);
 /* Is the record that of such a list, even if only one repository had it? */
 bool merge_has_made(const struct cache_name *record);

@@ -135,13 +135,9 @@ static int order_open_cached(struct order *o)
 	return order_open_object(o, false);
 }
 
-/* The record of a kept release does not depend on the list of repositories. No other name begins with a slash. */
 static const char *order_record_name(const struct order *o, char kept[PATH_MOST + 2])
 {
-	if (!o->is_kept)
-		return o->name;
-	snprintf(kept, PATH_MOST + 2, "/%s", o->path.name);
-	return kept;
+	return o->is_kept ? release_record_name(o->path.name, kept) : o->name;
 }
 
 /* Is it a remote file that differs from the known first bytes? */
@@ -519,7 +515,9 @@ void orders_get(struct orders *all, struct site *site, const struct path *path, 
 			     .release.content.fd = -1,
 			     .download = { .fd = -1, .mismatch = DIGEST_KINDS },
 			     .object.fd = -1 };
-	snprintf(o->name, sizeof(o->name), "%s %s", site->upstream.id, path->name);
+	/* 0.6.0 would take the record of a merged list for that of a missing file. */
+	snprintf(o->name, sizeof(o->name), "%s%c%s", site->upstream.id,
+		 merge_is_possible(&site->upstream, path->name) ? '+' : ' ', path->name);
 	if (!order_continue(o, all->workers, KEEL_WORKER_QUICK, order_run_lookup, order_on_looked_up))
 		order_end(o);
 }

@@ -119,6 +119,13 @@ bool release_is_intact(const struct release *release)
 	return !memcmp(digest, release->record.input, sizeof(digest));
 }
 
+/* It does not depend on the list of repositories. No other name begins with a slash. */
+const char *release_record_name(const char *path, char name[PATH_MOST + 2])
+{
+	snprintf(name, PATH_MOST + 2, "/%s", path);
+	return name;
+}
+
 static int release_check_first(struct releases *releases, const struct upstream *upstream, const char *path,
 			       const struct cache_name *record, uint64_t *kept_size)
 {

@@ -27,6 +27,8 @@ int releases_find(struct releases *releases, const struct upstream *upstream, co
 void release_close(struct release *release);
 /* Reads the content, and compares it with the recorded digest. */
 bool release_is_intact(const struct release *release);
+/* Writes and returns the name of the main cache's record of what was built from a kept release. */
+const char *release_record_name(const char *path, char name[PATH_MOST + 2]);
 /* Keeps a download durably. -EEXIST: the release has other first bytes. */
 int releases_keep(struct releases *releases, const struct upstream *upstream, const char *path,
 		  const struct cache_name *record, const uint8_t *data, size_t len, struct digest_memo *memo);

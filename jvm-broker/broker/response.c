@@ -46,7 +46,17 @@ bool response_watch(struct evhttp_request *request, void (*ended)(void *arg), vo
 	return false;
 }
 
-/* RFC 9110 15.2 has clients skip every 1xx, but Python and older JDKs skip only 100. */
+/*
+ * Gradle gives up after 30 silent seconds. Others must get none, in spite of RFC 9110 15.2: Node's fetch fails at the
+ * first, and java.net.http.HttpClient at the ninth.
+ */
+static bool request_needs_interim(struct evhttp_request *request)
+{
+	const char *agent = evhttp_find_header(evhttp_request_get_input_headers(request), "User-Agent");
+
+	return agent && !strncmp(agent, "Gradle/", strlen("Gradle/"));
+}
+
 void response_send_interim(struct evhttp_request *request)
 {
 	static const char interim[] = "HTTP/1.1 100 Continue\r\n\r\n";
@@ -57,7 +67,7 @@ void response_send_interim(struct evhttp_request *request)
 	void *arg;
 
 	/* HTTP/1.0 has no interim responses, and not every proxy expects one. */
-	if (!connection || access_is_forwarded(request))
+	if (!connection || !request_needs_interim(request) || access_is_forwarded(request))
 		return;
 	stream = evhttp_connection_get_bufferevent(connection);
 	if (evbuffer_get_length(bufferevent_get_output(stream)))

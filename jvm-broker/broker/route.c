@@ -48,12 +48,12 @@ static bool route_matches(const struct upstream_route *route, const char *path)
 bool routes_allow(const struct upstream_route *routes, size_t n, const char *path, size_t source)
 {
 	size_t longest = 0;
-	bool allowed = true;
+	bool allowed = !routes_cover(routes, n, path);
 
 	for (size_t i = 0; i < n; i++) {
 		const size_t len = strlen(routes[i].prefix);
 
-		if (!len || len < longest || !route_matches(&routes[i], path))
+		if (len < longest || !route_matches(&routes[i], path))
 			continue;
 		allowed = routes[i].source == source || (len == longest && allowed);
 		longest = len;
@@ -61,16 +61,10 @@ bool routes_allow(const struct upstream_route *routes, size_t n, const char *pat
 	return allowed;
 }
 
-bool routes_reserve(const struct upstream_route *routes, size_t n, const char *path, size_t source)
+bool routes_cover(const struct upstream_route *routes, size_t n, const char *path)
 {
-	bool is_named = false;
-
-	for (size_t i = 0; i < n; i++) {
-		if (routes[i].source != source)
-			continue;
+	for (size_t i = 0; i < n; i++)
 		if (route_matches(&routes[i], path))
-			return false;
-		is_named = true;
-	}
-	return is_named;
+			return true;
+	return false;
 }

@@ -6,7 +6,7 @@
 #include "jvm-broker/broker/path.h"
 
 struct upstream_route {
-	char prefix[PATH_MOST + 1]; /* "com/example/"; "" for the group *, which stands for all without a route */
+	char prefix[PATH_MOST + 1]; /* "com/example/"; "" for the group *, which stands for all others */
 	size_t source;              /* index of the repository */
 };
 
@@ -14,7 +14,7 @@ struct upstream_route {
 const char *route_parse(const char *text, struct upstream_route *route);
 /* Of the routes that match the path, those with the longest group decide. Without one, every repository is allowed. */
 bool routes_allow(const struct upstream_route *routes, size_t n, const char *path, size_t source);
-/* Do routes name the repository, but only for other groups than the path's? */
-bool routes_reserve(const struct upstream_route *routes, size_t n, const char *path, size_t source);
+/* Does any route match the path? */
+bool routes_cover(const struct upstream_route *routes, size_t n, const char *path);
 
 #endif

@@ -49,7 +49,7 @@ static const struct keel_setting rows[] = {
 	{ "upstream.fallback", KEEL_SETTING_STRINGS, AT(fallback), "",
 	  .help = "Further directories or URLs, searched in order for a file that the earlier repositories do not have." },
 	{ "upstream.routes", KEEL_SETTING_STRINGS, AT(routes), "",
-	  .help = "Maven groups that only one repository is asked for, each as GROUP REPOSITORY; subgroups are included. A remote repository that is named here is asked for no other group, if another one is left for those; the group * stands for them." },
+	  .help = "The repositories of Maven groups, each as GROUP REPOSITORY; subgroups are included, and the group * stands for all others. No other repository is asked for the group." },
 	{ "upstream.roots", KEEL_SETTING_STRINGS, AT(roots), "",
 	  .help = "Further directories that symbolic links in an upstream directory may lead to." },
 	{ "upstream.netrc", KEEL_SETTING_STRING, AT(netrc), "",
@@ -76,7 +76,7 @@ static const struct keel_setting rows[] = {
 	  .help = "Inactivity timeout of upstream requests." },
 
 	{ "verify.image", KEEL_SETTING_STRING, AT(image), "/usr/lib/jvm/default-java/lib/modules",
-	  .help = "The lib/modules file of the clients' JDK, which also sets the newest class version; empty or missing = defer all link checks to run time." },
+	  .help = "The lib/modules file of the clients' JDK, against which links are checked; empty or missing = defer all link checks to run time." },
 	{ "verify.class_path", KEEL_SETTING_STRINGS, AT(class_path), "",
 	  .help = "JARs that clients have on their class path besides the requested one." },
 	{ "verify.strict", KEEL_SETTING_BOOL, AT(strict), "true",

@@ -88,18 +88,6 @@ static int routes_init(struct upstream *u, char *const *texts, struct keel_buffe
 	return 0;
 }
 
-/* If every remote repository has routes, one of them is the public one, and only the group * could tell which. */
-static bool upstream_has_general_source(const struct upstream *u)
-{
-	for (size_t i = 0; i < u->routes_n; i++)
-		if (!*u->routes[i].prefix)
-			return true;
-	for (size_t i = 0; i < u->n; i++)
-		if (u->sources[i].remote && !routes_reserve(u->routes, u->routes_n, "", i))
-			return true;
-	return false;
-}
-
 int upstream_init(const struct broker_settings *s, struct upstream *u, struct keel_buffer *error)
 {
 	const size_t n = 1 + list_length(s->fallback), roots_n = list_length(s->roots);
@@ -130,7 +118,6 @@ int upstream_init(const struct broker_settings *s, struct upstream *u, struct ke
 	ret = routes_init(u, s->routes, &all, error);
 	if (ret)
 		return ret;
-	u->reserves = upstream_has_general_source(u);
 	u->from = u->sources[0].label;
 	digest_sha256(all.data, all.len, digest);
 	keel_hex_encode(digest, sizeof(digest), u->id);
@@ -151,20 +138,44 @@ void upstream_exit(struct upstream *u)
 	fetcher_free(&u->fetcher);
 }
 
-/* A directory has no outage, and holds the site's own files, which often belong to no group. */
-bool upstream_is_asked(const struct upstream *u, size_t source, const char *name)
+static bool source_is_routed_remote(const struct upstream *u, size_t source)
 {
-	if (u->reserves && u->sources[source].remote && routes_reserve(u->routes, u->routes_n, name, source))
-		return false;
-	return routes_allow(u->routes, u->routes_n, name, source);
+	for (size_t i = 0; i < u->routes_n; i++)
+		if (u->routes[i].source == source)
+			return u->sources[source].remote;
+	return false;
 }
 
-void upstream_log_reserved(const struct upstream *u)
+/* Only the operator knows whether a repository holds more groups than its routes name. */
+static void default_route_advise(const struct upstream *u, struct keel_buffer *out)
 {
-	for (size_t i = 0; i < u->n; i++)
-		if (!upstream_is_asked(u, i, ""))
-			keel_log(KEEL_LOG_NOTICE, "asking a repository only for its groups in upstream.routes",
-				 "repository", u->sources[i].label, NULL);
+	const char *separator = "";
+	bool has_remote = false;
+
+	keel_buffer_puts(out, "once all your own and vendors' groups have routes, add to upstream.routes: ");
+	for (size_t i = 0; i < u->n; i++) {
+		if (source_is_routed_remote(u, i))
+			continue;
+		keel_buffer_printf(out, "%s\"* %s\"", separator, u->sources[i].label);
+		separator = ", ";
+		has_remote |= u->sources[i].remote;
+	}
+	if (!has_remote)
+		keel_buffer_printf(out, "%s\"* URL\" for each public repository", separator);
+}
+
+void upstream_log_advice(const struct upstream *u)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer advice = { 0 };
+
+	if (routes_cover(u->routes, u->routes_n, ""))
+		return;
+	for (size_t i = 0; i < u->n && !advice.len; i++)
+		if (source_is_routed_remote(u, i))
+			default_route_advise(u, &advice);
+	if (advice.len)
+		keel_log(KEEL_LOG_NOTICE, "groups without a route depend on every repository", "advice",
+			 keel_buffer_text(&advice), NULL);
 }
 
 int upstream_check(const struct upstream *u, const char *name, const struct cache_name *record, bool fresh)
@@ -181,9 +192,6 @@ int upstream_check(const struct upstream *u, const char *name, const struct cach
 		int fd;
 
 		if (!routes_allow(u->routes, u->routes_n, name, i))
-			continue;
-		/* A release stays with its repository if that is no longer asked for the group. */
-		if (record->source != i && !upstream_is_asked(u, i, name))
 			continue;
 		if (u->sources[i].remote) {
 			if (!fresh || record->source == i)
@@ -434,12 +442,21 @@ uint32_t upstream_find_source(const struct upstream *u, const char *label, const
 /* Only "not found" moves on: an outage of a private repository must not let a public one supply its names. */
 static int upstream_get_first(const struct upstream *u, struct upstream_download *d, struct keel_buffer *error)
 {
-	int ret = -ENOENT;
+	for (uint32_t i = 0; i < u->n; i++) {
+		int ret;
 
-	for (uint32_t i = 0; i < u->n && ret == -ENOENT; i++)
-		if (upstream_is_asked(u, i, d->name))
-			ret = upstream_get_from(u, i, d, error);
-	return ret;
+		if (!routes_allow(u->routes, u->routes_n, d->name, i))
+			continue;
+		ret = upstream_get_from(u, i, d, error);
+		if (ret == -ENOENT)
+			continue;
+		if (ret < 0 && source_is_routed_remote(u, i) && !routes_cover(u->routes, u->routes_n, d->name)) {
+			keel_buffer_puts(error, "; the group has no route: ");
+			default_route_advise(u, error);
+		}
+		return ret;
+	}
+	return -ENOENT;
 }
 
 int upstream_get(const struct upstream *u, struct upstream_download *d, struct keel_buffer *error)

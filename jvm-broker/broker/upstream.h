@@ -26,7 +26,6 @@ struct upstream {
 	struct fetcher *fetcher;
 	uint64_t size_max;
 	bool checksums;
-	bool reserves; /* a remote repository with routes is asked only for their groups */
 };
 
 struct upstream_download {
@@ -56,8 +55,8 @@ int upstream_check(const struct upstream *u, const char *name, const struct cach
  */
 void upstream_list_jars(const struct upstream *u, const char *directory, struct keel_buffer *names);
 /*
- * Copies a file from the first repository that has it, or merges a list of versions or plugins from all of them. Returns
- * a result of struct fetch_request, with error.
+ * Copies a file from the first repository that has it, or merges a list of versions or plugins from those of its
+ * route. Returns a result of struct fetch_request, with error.
  */
 int upstream_get(const struct upstream *u, struct upstream_download *download, struct keel_buffer *error);
 /* The same from one repository, without its checksums. */
@@ -66,10 +65,8 @@ int upstream_get_from(const struct upstream *u, uint32_t index, struct upstream_
 /* Returns the source with that label if the routes allow it for the name, or UPSTREAM_NO_SOURCE. */
 uint32_t upstream_find_source(const struct upstream *u, const char *label, const char *name);
 
-/* Is that repository asked for the file? */
-bool upstream_is_asked(const struct upstream *u, size_t source, const char *name);
-/* Logs each remote repository that is asked only for the groups of its routes. */
-void upstream_log_reserved(const struct upstream *u);
+/* Logs the routes to add if a remote repository with a route is also asked for the groups without one. */
+void upstream_log_advice(const struct upstream *u);
 
 static inline bool upstream_is_remote(const struct upstream *u, uint32_t source)
 {
