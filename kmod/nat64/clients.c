@@ -4,6 +4,7 @@
 #include <linux/percpu.h>
 #include <net/ip6_fib.h>
 #include <net/ip6_route.h>
+#include <net/l3mdev.h>
 #include <net/nexthop.h>
 
 #include "kmod/nat64/device.h"
@@ -90,11 +91,16 @@ static bool nat64_clients_is_uplink(const struct net_device *dev)
 	return memo->is_uplink;
 }
 
-/* For a packet that no longer tells on which interface of this VRF it arrived: the route to its source stands in. */
-static bool nat64_clients_is_behind_uplink(const struct sk_buff *skb, const struct net_device *vrf)
+/* Whether a reply would have no route, or leave by an uplink, as it does by every default route. */
+static bool nat64_clients_is_behind_uplink(const struct sk_buff *skb, const struct net_device *in)
 {
-	struct flowi6 flow = { .flowi6_oif = vrf->ifindex, .daddr = ipv6_hdr(skb)->saddr };
-	struct dst_entry *dst = ip6_route_output(dev_net(vrf), NULL, &flow);
+	struct flowi6 flow = {
+		.flowi6_oif = l3mdev_master_ifindex_rcu(in),
+		.flowi6_mark = skb->mark,
+		.daddr = ipv6_hdr(skb)->saddr,
+		.saddr = ipv6_hdr(skb)->daddr,
+	};
+	struct dst_entry *dst = ip6_route_output(dev_net(in), NULL, &flow);
 	const bool is_behind = dst->error || nat64_clients_is_uplink(dst->dev);
 
 	dst_release(dst);
@@ -127,7 +133,8 @@ bool nat64_clients_admit(const struct nat64_settings *settings, const struct sk_
 	/* Routes of the type unreachable name the loopback device, from which only the router's own packets come. */
 	if (in->flags & IFF_LOOPBACK)
 		return true;
-	if (netif_is_l3_master(in))
-		return !nat64_clients_is_behind_uplink(skb, in);
-	return !nat64_clients_is_uplink(in);
+	/* A VRF hides on which of its interfaces the packet arrived. */
+	if (!netif_is_l3_master(in) && nat64_clients_is_uplink(in))
+		return false;
+	return !nat64_clients_is_behind_uplink(skb, in);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Keeps the IPv6 Internet from using a stateful instance whose pool6 it can route to. An uplink is an interface that has
- * an IPv6 default route in any table, for any source. From there, only the sources in the setting clients open sessions.
+ * an IPv6 default route in any table, for any source. A source that arrives there, is routed there or has no route opens
+ * sessions only if the setting clients lists it.
  */
 #ifndef OSNC_NAT64_CLIENTS_H
 #define OSNC_NAT64_CLIENTS_H

@@ -97,6 +97,7 @@ static int copy_entry(struct nat64_draft *draft, const struct nat64_entry *from)
 	entry->instance = nat64_instance_get(from->instance);
 	entry->rules = nat64_rules_get(from->rules);
 	entry->settings = from->rules->settings;
+	entry->was_transit = from->rules->transit;
 	entry->eams = nat64_eams_get(from->rules->eams);
 	entry->pool4 = nat64_pool4_get(from->rules->configured_pool4);
 	entry->mapt = nat64_mapt_rules_get(from->rules->mapt);
@@ -361,6 +362,11 @@ static int nat64_draft_build_entry(struct nat64_net *nn, const struct nat64_draf
 		dirty(entry);
 	if (!entry->rules)
 		nat64_implicit_resolve(nn->net, entry);
+	/* A file must load as it does at boot, and an address cannot be refused. */
+	if (!draft->portid && !draft->refresh && nat64_implicit_leaves_transit(entry)) {
+		NL_SET_ERR_MSG(extack, "this needs transit=0, with which the instance bypasses the IPv4 rules");
+		return -EINVAL;
+	}
 	fallback = nat64_draft_fallback(nn->net, draft, entry);
 	if (IS_ERR(fallback))
 		return PTR_ERR(fallback);
@@ -554,6 +560,7 @@ int nat64_draft_commit(struct nat64_net *nn, struct nat64_draft *draft, struct n
 		return ret;
 	}
 	swap_snapshot(nn, snapshot, draft->refresh);
+	nat64_implicit_log(draft);
 	return 0;
 }
 

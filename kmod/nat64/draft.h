@@ -17,6 +17,7 @@ struct nat64_draft_entry {
 	struct nat64_pool4 *pool4;
 	struct nat64_mapt_rules *mapt;
 	u32 implicit;              /* the first address of its implicit pool4, or 0 */
+	bool was_transit;          /* when the draft was opened */
 	struct nat64_rules *rules; /* in force; NULL: to be built from settings and eams */
 };
 

@@ -57,7 +57,31 @@ void nat64_implicit_resolve(struct net *net, struct nat64_draft_entry *entry)
 
 bool nat64_implicit_is_outdated(struct net *net, const struct nat64_rules *rules)
 {
-	return rules->transit && !nat64_implicit_wants_transit(net, &rules->settings, rules->configured_pool4);
+	if (rules->mode != OSNC_NAT64_STATEFUL)
+		return false;
+	return rules->transit != nat64_implicit_wants_transit(net, &rules->settings, rules->configured_pool4);
+}
+
+bool nat64_implicit_leaves_transit(const struct nat64_draft_entry *entry)
+{
+	const struct nat64_settings *settings = &entry->settings;
+
+	if (!entry->was_transit || settings->value[OSNC_NAT64_SETTING_TRANSIT])
+		return false;
+	/* The IPv4 rules see the packets of a device. */
+	return settings->value[OSNC_NAT64_SETTING_HOOKS] && !(settings->strict_quotas & OSNC_NAT64_QUOTA_TRANSIT);
+}
+
+void nat64_implicit_log(const struct nat64_draft *draft)
+{
+	u32 i;
+
+	for (i = 0; i < draft->count; i++)
+		if (nat64_implicit_leaves_transit(draft->entry[i]))
+			pr_warn_ratelimited("nat64: instance %s leaves transit mode and bypasses the IPv4 rules: %s\n",
+					    draft->entry[i]->instance->name,
+					    draft->refresh ? "the router has got an address of its pool4"
+							   : "its new configuration needs transit=0");
 }
 
 static bool nat64_implicit_is_used_by(const struct nat64_draft_entry *entry, u32 first)

@@ -14,6 +14,7 @@
 #include "tools/lib/keel/number.h"
 #include "tools/nat64ctl/prefix.h"
 #include "tools/nat64ctl/text.h"
+#include "tools/nat64ctl/entries.h"
 
 static const char *const l4_names[] = { "tcp", "udp", "icmp" };
 
@@ -148,7 +149,21 @@ int change_pool4(struct keel_netlink *kernel, uint8_t command, const char *name,
 int run_pool4_add(struct keel_netlink *kernel, const struct given *given, char **operands, int n,
 		  struct keel_buffer *error)
 {
-	return change_pool4(kernel, OSNC_NAT64_CMD_POOL4_ADD, operands[0], operands + 1, n - 1, error);
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer ignored = { 0 };
+	struct entries old = { 0 };
+	char text[PREFIX_TEXT];
+	int ret;
+
+	entries_read_pool4(kernel, operands[0], &old, &ignored);
+	ret = change_pool4(kernel, OSNC_NAT64_CMD_POOL4_ADD, operands[0], operands + 1, n - 1, error);
+	if (!ret && old.count && old.entry[0].is_implicit)
+		fprintf(stderr,
+			"nat64ctl: warning: %s replaces the implicit pool4 %s and its masquerading: the hosts get no "
+			"replies unless it is routed to this router, or your own rules masquerade it\n",
+			operands[1],
+			prefix4_show(&old.entry[0].pool4.prefix.address, old.entry[0].pool4.prefix.length, text));
+	free(old.entry);
+	return ret;
 }
 
 int run_pool4_remove(struct keel_netlink *kernel, const struct given *given, char **operands, int n,

@@ -56,7 +56,29 @@ int change_instance(struct keel_netlink *kernel, uint8_t command, const char *na
 
 int change_leave_transit(struct keel_netlink *kernel, const char *name, struct keel_buffer *error)
 {
-	return change_instance(kernel, OSNC_NAT64_CMD_INSTANCE_SET, name, false, (char *[]){ "transit=0" }, 1, error);
+	char *setting = "transit=0";
+	const int ret = change_instance(kernel, OSNC_NAT64_CMD_INSTANCE_SET, name, false, &setting, 1, error);
+
+	if (!ret)
+		fprintf(stderr,
+			"nat64ctl: warning: 0.0.0.0 selects the automatic pool, so instance %s gets transit=0 and "
+			"bypasses the IPv4 rules\n",
+			name);
+	return ret;
+}
+
+void change_warn_bypass(struct nlattr **attrs)
+{
+	/* A module without clients does not tell whether transit is set. */
+	if (nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) != OSNC_NAT64_STATEFUL || !attrs[OSNC_NAT64_ATTR_CLIENTS])
+		return;
+	if (instance_setting(attrs, OSNC_NAT64_SETTING_TRANSIT) || !instance_setting(attrs, OSNC_NAT64_SETTING_HOOKS))
+		return;
+	if (!(nla_get_u32(attrs[OSNC_NAT64_ATTR_STRICT_QUOTAS]) & OSNC_NAT64_QUOTA_TRANSIT))
+		fprintf(stderr,
+			"nat64ctl: warning: instance %s uses what transit mode lacks, so it bypasses the IPv4 rules: see "
+			"\"Transit mode\" in nat64(7), or confirm it with transit=0\n",
+			nla_get_string(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME]));
 }
 
 int run_instance_add(struct keel_netlink *kernel, const struct given *given, char **operands, int n,

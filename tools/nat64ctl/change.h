@@ -22,5 +22,7 @@ int change_instance(struct keel_netlink *kernel, uint8_t command, const char *na
 		    int n, struct keel_buffer *error);
 /* Sets transit=0, which a BIB entry of the automatic pool implies. 0 or -errno with error. */
 int change_leave_transit(struct keel_netlink *kernel, const char *name, struct keel_buffer *error);
+/* Warns if a listed instance bypasses the IPv4 rules without having transit=0. */
+void change_warn_bypass(struct nlattr **attrs);
 
 #endif

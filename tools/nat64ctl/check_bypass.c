@@ -26,6 +26,7 @@ struct bypass {
 	size_t count;
 	char source[PREFIX_TEXT + 32]; /* of translated packets, for messages */
 	bool is_implicit;              /* the pool4 is */
+	const char *uplink;            /* of the IPv4 default route, or empty */
 	bool legacy;                   /* iptables-legacy has tables */
 };
 
@@ -101,6 +102,29 @@ static bool bypass_rule_hides_routed_pool(const struct bypass *bypass, const str
 	return bypass_rule_hits_pool(rules, rule);
 }
 
+/* Whether it is source NAT for packets to the Internet, from whichever source. */
+static bool bypass_rule_masquerades_uplink(const struct nft_rule4 *rule)
+{
+	if (rule->action != NFT_ACTION_SNAT || rule->misses_uplink)
+		return false;
+	return !rule->destination.is_read || rule->destination.negated;
+}
+
+/* Whether a rule of any chain accepts the pool4 or gives it its own source NAT, perhaps before the uplink's. */
+static bool bypass_postrouting_names_pool(const struct nft_rule4 *rules, size_t count, const struct nft_rule4 *nat)
+{
+	for (const struct nft_rule4 *rule = rules; rule < rules + count; rule++) {
+		if (!(rule->hooks & 1U << NF_INET_POST_ROUTING) || !bypass_match_covers_pool(&rule->source))
+			continue;
+		if (rule->action == NFT_ACTION_SNAT)
+			return true;
+		if (rule->action == NFT_ACTION_ACCEPT && !strcmp(rule->table, nat->table) &&
+		    strcmp(rule->chain, nat->chain) != 0)
+			return true;
+	}
+	return false;
+}
+
 static void bypass_print_rule(const struct bypass *bypass, const struct nft_rule4 *rule, const char *lead)
 {
 	printf("%sinstance %s: the %s %s %s %s", lead, bypass->instance->name, rule->handle ? "rule" : "policy of",
@@ -110,7 +134,7 @@ static void bypass_print_rule(const struct bypass *bypass, const struct nft_rule
 }
 
 /* Returns the number of problems. */
-static unsigned bypass_check_rule(const struct bypass *bypass, const struct nft_rule4 *rules,
+static unsigned bypass_check_rule(const struct bypass *bypass, const struct nft_rule4 *rules, size_t count,
 				  const struct nft_rule4 *rule)
 {
 	const bool transit = bypass->instance->transit;
@@ -146,9 +170,14 @@ static unsigned bypass_check_rule(const struct bypass *bypass, const struct nft_
 		       "exclude those\n",
 		       bypass->source);
 	} else if (transit && bypass_rule_hides_routed_pool(bypass, rules, rule)) {
-		bypass_print_rule(bypass, rule, "note: ");
-		printf(" also changes the source %s: if that is routed to this router, accept it before the rule\n",
+		const bool hides = bypass_rule_masquerades_uplink(rule) &&
+				   !bypass_postrouting_names_pool(rules, count, rule);
+
+		bypass_print_rule(bypass, rule, hides ? "" : "note: ");
+		printf(" also changes the source %s, so the log cannot tell who had an address: if the pool4 is routed "
+		       "to this router, accept it before the rule, and otherwise name it in a source NAT rule\n",
 		       bypass->source);
+		return hides;
 	}
 	return 0;
 }
@@ -160,7 +189,7 @@ static unsigned bypass_check_source_nat(const struct bypass *bypass, const struc
 	if (!bypass_pool_is_private(bypass))
 		return 0;
 	for (const struct nft_rule4 *rule = rules; rule < rules + count; rule++)
-		if (rule->action == NFT_ACTION_SNAT &&
+		if (bypass_rule_masquerades_uplink(rule) &&
 		    (!rule->source.is_present || rule->source.names_address != rule->source.negated))
 			return 0;
 	printf("%sinstance %s: no source NAT applies to %s, so its packets cannot reach the Internet: %sadd to an IPv4 "
@@ -170,6 +199,33 @@ static unsigned bypass_check_source_nat(const struct bypass *bypass, const struc
 	return certain;
 }
 
+static bool bypass_rule_admits_pool(const struct nft_rule4 *rule, const struct nft_rule4 *chain)
+{
+	if (!rule->may_admit || !(rule->hooks & chain->hooks))
+		return false;
+	if (rule->family != chain->family || strcmp(rule->table, chain->table) != 0)
+		return false;
+	return !rule->source.is_read || rule->source.names_address != rule->source.negated;
+}
+
+static unsigned bypass_check_admitted(const struct bypass *bypass, const struct nft_rule4 *rules, size_t count)
+{
+	for (const struct nft_rule4 *chain = rules; chain < rules + count && !chain->handle; chain++) {
+		bool is_admitted = chain->action != NFT_ACTION_DROP || chain->hooks != 1U << NF_INET_FORWARD;
+
+		for (size_t i = 0; i < count && !is_admitted; i++)
+			is_admitted = bypass_rule_admits_pool(&rules[i], chain);
+		if (is_admitted)
+			continue;
+		bypass_print_rule(bypass, chain, "");
+		printf(" drops the hosts' new connections as IPv4: accept them from the LAN's interface, with the "
+		       "source %s\n",
+		       bypass->source);
+		return 1;
+	}
+	return 0;
+}
+
 static unsigned bypass_check_nftables(const struct bypass *bypass)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer list = { 0 };
@@ -177,16 +233,16 @@ static unsigned bypass_check_nftables(const struct bypass *bypass)
 	unsigned found = 0;
 	size_t count;
 
-	nft_rules4_read(&list, bypass->addresses, bypass->count);
+	nft_rules4_read(&list, bypass->addresses, bypass->count, bypass->uplink);
 	rules = (const void *)list.data;
 	count = list.len / sizeof(*rules);
 	for (size_t i = 0; i < count; i++)
-		found += bypass_check_rule(bypass, rules, &rules[i]);
+		found += bypass_check_rule(bypass, rules, count, &rules[i]);
 	if (bypass->legacy)
 		printf("note: instance %s: the rules of iptables-legacy cannot be checked: " BYPASS_REMEDY "\n",
 		       bypass->instance->name);
 	if (bypass->instance->transit)
-		found += bypass_check_source_nat(bypass, rules, count);
+		found += bypass_check_source_nat(bypass, rules, count) + bypass_check_admitted(bypass, rules, count);
 	return found;
 }
 
@@ -320,10 +376,10 @@ static unsigned bypass_check_ipsec(const struct bypass *bypass)
 	return found;
 }
 
-unsigned check_bypass(const struct own *instance, const struct entries *pool4)
+unsigned check_bypass(const struct own *instance, const struct entries *pool4, const char *uplink)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer tables = { 0 }, ignored = { 0 };
-	struct bypass bypass = { .instance = instance, .source = "the router's address" };
+	struct bypass bypass = { .instance = instance, .uplink = uplink, .source = "the router's address" };
 	char text[PREFIX_TEXT];
 	unsigned found;
 

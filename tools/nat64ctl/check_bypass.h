@@ -7,6 +7,6 @@
 #include "tools/nat64ctl/entries.h"
 
 /* Prints each such rule, and returns the number of problems. The instance has hooks; pool4 may be empty. */
-unsigned check_bypass(const struct own *instance, const struct entries *pool4);
+unsigned check_bypass(const struct own *instance, const struct entries *pool4, const char *uplink);
 
 #endif

@@ -267,7 +267,7 @@ unsigned check_pool4(struct keel_netlink *kernel, const struct own *instance)
 	if (instance->hooks)
 		pool6_note_local(instance, check.addresses);
 	if (instance->hooks && (automatic || check.entries.count))
-		found += check_bypass(instance, &check.entries);
+		found += check_bypass(instance, &check.entries, check.uplink);
 	free(check.entries.entry);
 	freeifaddrs(check.addresses);
 	nl_socket_free(check.route);

@@ -16,6 +16,7 @@
 #include "tools/nat64ctl/way.h"
 
 #define KEEPALIVED_FILE "/etc/keepalived/keepalived.conf"
+#define SETUP_ENLARGE "enlarge the pool as \"A larger pool\" in nat64(7) describes"
 
 static bool setup_has_map(const struct own *instance)
 {
@@ -35,14 +36,12 @@ static const struct {
 } setup_drops[] = {
 	{ "wkp_non_global",
 	  "private IPv4 addresses within 64:ff9b::/96: use your own prefix, or set wkp-non-global=1" },
-	{ "pool_exhausted",
-	  "a pool4 that is full or has no entry for their mark: add to pool4, or set wide-pool=1 for an "
-	  "automatic pool" },
-	{ "unlisted_client", "a source behind an interface with a default route: if those are your hosts, list their "
+	{ "pool_exhausted", "a pool4 that is full or has no entry for their mark: " SETUP_ENLARGE },
+	{ "unlisted_client", "a source that is behind an uplink or has no route: if those are your hosts, list their "
 			     "prefixes in clients" },
 	{ "sender_addresses",
-	  "one sender's share of the pool4: find its addresses with nat64ctl block list, or add to pool4" },
-	{ "subscriber_ports", "a subscriber's port quota: add to pool4, set wide-pool=1 or raise max-blocks" },
+	  "one sender's share of the pool4: find its addresses with nat64ctl block list, or " SETUP_ENLARGE },
+	{ "subscriber_ports", "a subscriber's port quota: raise max-blocks, or " SETUP_ENLARGE },
 	{ "host_ports", "one host's share of the ports: find it with nat64ctl bib list, or add ports" },
 	{ "session_limit", "a full session table: raise max-sessions or net.nat64.max_sessions" },
 	{ "subscriber_sessions", "a subscriber's session quota: raise max-sessions or max-per-subscriber" },

@@ -57,15 +57,7 @@ static int fixed_select_automatic(struct keel_netlink *kernel, const char *name,
 	int ret = keel_netlink_ask(kernel, instance_message(kernel, OSNC_NAT64_CMD_INSTANCE_GET, 0, name),
 				   OSNC_NAT64_ATTR_MAX, fixed_note_default_transit, &is_default, error);
 
-	if (ret || !is_default)
-		return ret;
-	ret = change_leave_transit(kernel, name, error);
-	if (!ret)
-		fprintf(stderr,
-			"nat64ctl: warning: 0.0.0.0 selects the automatic pool, so instance %s now has transit=0 "
-			"and bypasses the IPv4 rules\n",
-			name);
-	return ret;
+	return ret || !is_default ? ret : change_leave_transit(kernel, name, error);
 }
 
 int run_bib_add(struct keel_netlink *kernel, const struct given *given, char **operands, int n,

@@ -78,6 +78,7 @@ struct load {
 	struct keel_netlink *kernel;
 	struct names there;            /* in the kernel before */
 	struct names stateful;         /* among those */
+	struct names in_transit;       /* likewise */
 	struct names stated;           /* in the file so far */
 	bool nested[INSTANCES_MAX];    /* by index in stated: eamt-overlap is set */
 	bool automatic[INSTANCES_MAX]; /* likewise: it can have an automatic pool */
@@ -100,7 +101,20 @@ static int note_name(uint8_t command, struct nlattr **attrs, void *arg)
 	ret = add_name(&load->there, name);
 	if (!ret && nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) == OSNC_NAT64_STATEFUL)
 		ret = add_name(&load->stateful, name);
+	if (!ret && instance_setting(attrs, OSNC_NAT64_SETTING_TRANSIT))
+		ret = add_name(&load->in_transit, name);
 	return ret;
+}
+
+/* A fail-over pair is never in transit mode by default, so only the change is news. */
+static int load_warn_bypass(uint8_t command, struct nlattr **attrs, void *arg)
+{
+	const struct load *load = arg;
+
+	if (!instance_setting(attrs, OSNC_NAT64_SETTING_FAILOVER) ||
+	    has_name(&load->in_transit, nla_get_string(attrs[OSNC_NAT64_ATTR_INSTANCE_NAME])))
+		change_warn_bypass(attrs);
+	return 0;
 }
 
 /* Sends the pending EAMT entries, which are of one instance. On failure, load->line is that of the rejected entry. */
@@ -480,6 +494,7 @@ static void load_exit(struct load *load)
 {
 	free_names(&load->there);
 	free_names(&load->stateful);
+	free_names(&load->in_transit);
 	free_names(&load->stated);
 	free(load->eamt.entry);
 	free(load->pool4.entry);
@@ -502,7 +517,10 @@ static int load_text(struct keel_netlink *kernel, const char *path, char *text, 
 	struct load load = { .kernel = kernel };
 	const int ret = load_apply(&load, text, &why);
 
-	if (ret) {
+	if (!ret) {
+		keel_netlink_ask(kernel, keel_netlink_message(kernel, OSNC_NAT64_CMD_INSTANCE_GET, NLM_F_DUMP),
+				 OSNC_NAT64_ATTR_MAX, load_warn_bypass, &load, &why);
+	} else {
 		keel_buffer_puts(error, text_name(path));
 		if (load.line)
 			keel_buffer_printf(error, ":%u", load.line);

@@ -24,4 +24,5 @@ $(eval $(call install,tools/nat64ctl/nat64.service tools/nat64ctl/nat64-log.serv
 $(eval $(call install,tools/nat64ctl/nat64-ipfix.service,$(UNITDIR),644))
 $(eval $(call install,tools/nat64ctl/nat64-sync@.service,$(UNITDIR),644))
 $(eval $(call install,tools/nat64ctl/nat64-clat@.service,$(UNITDIR),644))
+$(eval $(call install,tools/nat64ctl/nftables-nat64.conf,$(UNITDIR)/nftables.service.d,644))
 $(eval $(call install,tools/nat64ctl/nat64.conf,$(DATADIR)/osnc,644))

@@ -275,8 +275,7 @@ bool nft_expression_may_accept(const struct nlattr *expression)
 	return nft_expression_data(expression, "queue") || nft_expression_data(expression, "target");
 }
 
-/* Whether three consecutive expressions are "ct state" with a list that lacks "new". */
-static bool nft_state_excludes_new(const struct nlattr *load, const struct nlattr *bitwise, const struct nlattr *cmp)
+bool nft_state_excludes_new(const struct nlattr *load, const struct nlattr *bitwise, const struct nlattr *cmp)
 {
 	const struct nlattr *mask = nft_find(nft_expression_data(bitwise, "bitwise"), NFTA_BITWISE_MASK);
 	const struct nlattr *states = nft_find(mask, NFTA_DATA_VALUE);

@@ -25,6 +25,8 @@ uint32_t nft_get_u32(const struct nlattr *nest, int type);
 const struct nlattr *nft_expression_data(const struct nlattr *expression, const char *kind);
 /* Whether the expression can end a packet's passage through its chain without dropping it. */
 bool nft_expression_may_accept(const struct nlattr *expression);
+/* Whether three consecutive expressions are "ct state" with a list that lacks "new". */
+bool nft_state_excludes_new(const struct nlattr *load, const struct nlattr *bitwise, const struct nlattr *cmp);
 /* The name of a table's family, an NFPROTO_*. */
 const char *nft_family_name(uint8_t family);
 

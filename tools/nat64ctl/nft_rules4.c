@@ -20,12 +20,13 @@
 #define RULES4_VLAN_HLEN 4
 
 /* What the preceding expressions have loaded. */
-enum rules4_operand { RULES4_OTHER, RULES4_ADDRESS, RULES4_NFPROTO, RULES4_ETHERTYPE };
+enum rules4_operand { RULES4_OTHER, RULES4_ADDRESS, RULES4_NFPROTO, RULES4_ETHERTYPE, RULES4_OIFNAME, RULES4_OIF };
 
 struct rules4_reader {
 	struct keel_buffer *rules;
 	const uint32_t *addresses;
 	size_t count;
+	const char *uplink;
 	/* of the current rule */
 	struct nft_rule4 rule;
 	enum rules4_operand operand;
@@ -59,6 +60,7 @@ static uint32_t rules4_get_address(const struct nlattr *data, int type)
 
 static void rules4_match_range(struct rules4_reader *reader, uint32_t first, uint32_t last)
 {
+	reader->match->is_read = true;
 	for (size_t i = 0; i < reader->count; i++) {
 		const uint32_t address = reader->addresses[i] & reader->mask;
 
@@ -101,6 +103,7 @@ static void rules4_parse_lookup(struct rules4_reader *reader, const struct nlatt
 		reader->rule.action = NFT_ACTION_JUMP;
 	if (reader->operand != RULES4_ADDRESS || !set)
 		return;
+	reader->match->is_read = true;
 	reader->match->negated = nft_get_u32(data, NFTA_LOOKUP_FLAGS) == NFT_LOOKUP_F_INV;
 	for (size_t i = 0; i < reader->count && !reader->match->names_address; i++)
 		reader->match->names_address =
@@ -118,6 +121,18 @@ static bool rules4_is_ethertype_ipv4(const struct nlattr *cmp)
 	return !memcmp((const char *)nla_data(value) + nla_len(value) - sizeof(type), &type, sizeof(type));
 }
 
+static bool rules4_names_uplink(const struct rules4_reader *reader, const struct nlattr *cmp)
+{
+	const struct nlattr *value = nft_find(nft_find(cmp, NFTA_CMP_DATA), NFTA_DATA_VALUE);
+
+	if (!value)
+		return false;
+	if (reader->operand == RULES4_OIF)
+		return nla_get_u32(value) == if_nametoindex(reader->uplink);
+	/* A name without its terminator is a wildcard. */
+	return !strncmp(reader->uplink, nla_data(value), (size_t)nla_len(value));
+}
+
 static void rules4_parse_cmp(struct rules4_reader *reader, const struct nlattr *data)
 {
 	const uint32_t value = rules4_get_address(data, NFTA_CMP_DATA), operation = nft_get_u32(data, NFTA_CMP_OP);
@@ -126,6 +141,9 @@ static void rules4_parse_cmp(struct rules4_reader *reader, const struct nlattr *
 	if (reader->operand == RULES4_ADDRESS && operation <= NFT_CMP_NEQ) {
 		reader->match->negated = operation == NFT_CMP_NEQ;
 		rules4_match_range(reader, value, value);
+	} else if (reader->operand == RULES4_OIFNAME || reader->operand == RULES4_OIF) {
+		if (reader->uplink[0] && operation <= NFT_CMP_NEQ)
+			reader->rule.misses_uplink |= rules4_names_uplink(reader, data) != (operation == NFT_CMP_EQ);
 	} else if ((is_nfproto || reader->operand == RULES4_ETHERTYPE) && operation == NFT_CMP_EQ) {
 		reader->rule.only_ipv4 = is_nfproto ? value >> 24 == NFPROTO_IPV4 : rules4_is_ethertype_ipv4(data);
 		reader->only_ipv6 = !reader->rule.only_ipv4;
@@ -199,6 +217,10 @@ static enum rules4_operand rules4_parse_load(struct rules4_reader *reader, const
 
 	if (key == NFT_META_NFPROTO)
 		return RULES4_NFPROTO;
+	if (key == NFT_META_OIFNAME)
+		return RULES4_OIFNAME;
+	if (key == NFT_META_OIF)
+		return RULES4_OIF;
 	if (key == NFT_META_PROTOCOL)
 		return RULES4_ETHERTYPE;
 	if (nft_get_u32(nft_expression_data(expression, "ct"), NFTA_CT_KEY) == NFT_CT_SRC_IP) {
@@ -319,6 +341,31 @@ static int rules4_parse_chain(struct nl_msg *message, void *arg)
 	return NL_OK;
 }
 
+/* Whether three consecutive expressions ask for a known connection, or a status such as dnat. */
+static bool rules4_excludes_new(const struct nlattr *load, const struct nlattr *bitwise, const struct nlattr *cmp)
+{
+	if (nft_get_u32(nft_expression_data(load, "ct"), NFTA_CT_KEY) == NFT_CT_STATUS)
+		return nft_get_u32(nft_expression_data(cmp, "cmp"), NFTA_CMP_OP) == NFT_CMP_NEQ;
+	return nft_state_excludes_new(load, bitwise, cmp);
+}
+
+static bool rules4_may_admit(const struct nlattr *list)
+{
+	const struct nlattr *last = NULL, *second_last = NULL, *expression;
+	int left;
+
+	nla_for_each_nested(expression, list, left)
+	{
+		if (rules4_excludes_new(second_last, last, expression))
+			return false;
+		if (nft_expression_may_accept(expression))
+			return true;
+		second_last = last;
+		last = expression;
+	}
+	return false;
+}
+
 static int rules4_parse_rule(struct nl_msg *message, void *arg)
 {
 	struct nlattr *list = rules4_find(message, NFTA_RULE_EXPRESSIONS), *expression;
@@ -330,6 +377,7 @@ static int rules4_parse_rule(struct nl_msg *message, void *arg)
 		return NL_OK;
 	reader->rule.handle = be64toh(nla_get_u64(handle));
 	nla_for_each_nested(expression, list, left) rules4_parse_expression(reader, expression);
+	reader->rule.may_admit = !reader->rule.target[0] && rules4_may_admit(list);
 	if (!reader->only_ipv6)
 		keel_buffer_append(reader->rules, &reader->rule, sizeof(reader->rule));
 	return NL_OK;
@@ -359,9 +407,9 @@ static unsigned rules4_table_hooks(const struct nft_rule4 *rules, size_t count, 
 	return hooks;
 }
 
-void nft_rules4_read(struct keel_buffer *rules, const uint32_t *addresses, size_t count)
+void nft_rules4_read(struct keel_buffer *rules, const uint32_t *addresses, size_t count, const char *uplink)
 {
-	struct rules4_reader reader = { .rules = rules, .addresses = addresses, .count = count };
+	struct rules4_reader reader = { .rules = rules, .addresses = addresses, .count = count, .uplink = uplink };
 	struct nft_rule4 *list;
 	size_t length;
 

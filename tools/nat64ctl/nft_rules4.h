@@ -29,6 +29,7 @@ enum nft_action {
 /* A rule's match on one address of the IPv4 header. */
 struct nft_match4 {
 	bool is_present;
+	bool is_read;       /* its addresses are known */
 	bool names_address; /* it has one of the caller's addresses, even if it is negated */
 	bool negated;
 };
@@ -41,11 +42,13 @@ struct nft_rule4 {
 	enum nft_action action;
 	uint8_t family;
 	bool only_ipv4;
-	bool checks_path; /* it is a reverse path filter */
+	bool checks_path;   /* it is a reverse path filter */
+	bool may_admit;     /* it may accept the first packet of a host's connection, if the addresses match */
+	bool misses_uplink; /* it matches another output interface */
 	struct nft_match4 source, destination;
 };
 
-/* Appends the chains and rules to an array of struct nft_rule4. addresses are in host order. */
-void nft_rules4_read(struct keel_buffer *rules, const uint32_t *addresses, size_t count);
+/* Appends the chains and rules to an array of struct nft_rule4. addresses are in host order. uplink may be empty. */
+void nft_rules4_read(struct keel_buffer *rules, const uint32_t *addresses, size_t count, const char *uplink);
 
 #endif

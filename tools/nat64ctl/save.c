@@ -89,6 +89,11 @@ static int put_instance(uint8_t command, struct nlattr **attrs, void *arg)
 			return save_put_owner(save, &save->devices.device[i], attrs);
 	if (!save->out || attrs[OSNC_NAT64_ATTR_DEVICE])
 		return 0;
+	if (nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) == OSNC_NAT64_STATEFUL && !attrs[OSNC_NAT64_ATTR_CLIENTS])
+		fprintf(stderr,
+			"nat64ctl: warning: the loaded module is older than nat64ctl, so its defaults are saved as settings "
+			"of instance %s: remove transit=0 and on-link-mtu=0 unless you chose them\n",
+			name);
 	fprintf(save->out, "instance %s%s", name,
 		nla_get_u8(attrs[OSNC_NAT64_ATTR_MODE]) == OSNC_NAT64_STATEFUL ? " mode=stateful" : "");
 	settings_show(attrs, save->out);

@@ -84,7 +84,7 @@
 	X(FORGED_SOURCE,       "forged_source",       "in transit mode, a received IPv4 packet whose source is in pool4, is the router's address or fails rp_filter") \
 	X(SENDER_ADDRESSES,    "sender_addresses",    "with address-per-host, the sender or its interface has its share of the pool4; the rest is kept for others") \
 	/* the uplink */ \
-	X(UNLISTED_CLIENT,     "unlisted_client",     "a new flow from an interface with an IPv6 default route, whose source is not in clients")
+	X(UNLISTED_CLIENT,     "unlisted_client",     "a new flow whose source is behind an uplink or has no route, and is not in clients")
 /* clang-format on */
 
 enum nat64_verdict {

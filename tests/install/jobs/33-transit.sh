@@ -37,6 +37,11 @@ job_first_boot() {
 	sed 's/ lan / office /; s/64:ff9b::/2001:db8:65::/' /usr/share/osnc/nat64.conf >>/etc/nat64.conf
 	systemctl reload nat64
 	transit_check
+	for action in reload restart; do
+		systemctl "$action" nftables
+		wait_for 120 nft list table ip nat64-implicit || fail "no masquerading after a $action of the firewall"
+		[[ $(nat64ctl stats office) == *packets_64* ]] || fail "a $action of the firewall has recreated the instance"
+	done
 	edge_check
 }
 

@@ -49,14 +49,48 @@ def test_one_command():
 
 def test_pool4_replaces_the_implicit_one():
 	start()
-	run(f"nat64ctl pool4 add lan {ROUTED_POOL}")
+	said = run(f"nat64ctl pool4 add lan {ROUTED_POOL}")
+	assert f"replaces the implicit pool4 {POOL4_PREFIX} and its masquerading" in said
 	assert (settings("transit", "address-per-host"), run("nft list tables")) == ((1, 0), "")
 	rules()
-	assert f"also changes the source {ROUTED_POOL}" in run("nat64ctl check")
+	assert f"also changes the source {ROUTED_POOL}" in run("nat64ctl check", status=4)
+	for rule in ("accept", "masquerade"):
+		rules(postrouting=f"ip saddr {ROUTED_POOL} {rule}")
+		run("nat64ctl check")
 	run(f"nat64ctl pool4 remove lan {ROUTED_POOL}")
 	assert "nat64-implicit" in run("nft list tables")
 	run("nat64ctl instance remove lan")
 	assert "nat64-implicit" not in run("nft list tables")
+
+
+def test_larger_pool():
+	"""As "A larger pool" in nat64(7) advises."""
+	start()
+	rules()
+	run("nat64ctl instance set lan address-per-host=1")
+	run("nat64ctl pool4 add lan 198.19.0.0/16")
+	assert ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)[0] == UPLINK
+	assert run("nat64ctl check") == ""
+
+
+def test_check_finds_what_masquerades():
+	start()
+	for match, status in (('oifname "docker0"', 4), ('oifname != "n4"', 4), ('oif "n6"', 4), (f"ip daddr {PRINTER}", 4),
+			      ('oifname "n*"', 0), ('oif "n4"', 0), ('oifname != "n6"', 0)):
+		run("nft -f -", "flush ruleset\ntable ip nat { chain post { type nat hook postrouting priority srcnat\n"
+		    f"{match} masquerade; }}; }}\n")
+		assert ("no source NAT applies" in run("nat64ctl check", status=status)) == bool(status), match
+
+
+def test_check_finds_a_pool_that_is_not_admitted():
+	start()
+	run("nft -f -", """table inet filter { chain lan { ip saddr 192.168.1.0/24 accept; }
+		chain forward { type filter hook forward priority filter; policy drop
+		ct state established,related accept; ct status dnat accept; ip6 saddr 2001:db8:1::/64 accept; jump lan; }; }\n""")
+	assert "drops the hosts' new connections as IPv4" in run("nat64ctl check", status=4)
+	run(f"nft add rule inet filter lan ip saddr {POOL4_PREFIX} accept")
+	run("nat64ctl check")
+	ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)
 
 
 def test_each_instance_has_its_own_pool():
@@ -98,11 +132,22 @@ def test_what_transit_mode_lacks():
 	forward = f"tcp {HOST6}#443 0.0.0.0#443"
 	for more in (" transit=0", " hooks=0", " failover=first", " wide-pool=1", " uplink-first-port=62000",
 		     " uplink-last-port=62000", f"\npool4 lan {UPLINK} 61000-65535", f"\nbib lan {forward}"):
-		restart(PLAIN + more)
+		start()
+		said = run("nat64ctl load -", PLAIN + more)
+		assert ("bypasses the IPv4 rules" in said) == (more not in (" transit=0", " hooks=0")), more
 		assert settings("transit", "address-per-host") == (0, 0), more
 	start()
 	assert "bypasses the IPv4 rules" in run(f"nat64ctl bib add lan {forward}")
 	assert run("nat64ctl save") == f"version 2\n{PLAIN} transit=0\nbib lan {forward}\n"
+
+
+def test_no_command_ends_transit_mode_unasked():
+	start()
+	for words in ("instance set lan wide-pool=1", "instance set lan uplink-first-port=62000",
+		      "instance set lan failover=first", f"pool4 add lan {UPLINK} 61000-65535"):
+		assert "needs transit=0" in run(f"nat64ctl {words}", status=1)
+		assert settings("transit") == (1,), words
+	run("nat64ctl instance set lan wide-pool=1 transit=0")
 
 
 def test_address_arrives_after_the_load():
@@ -112,8 +157,10 @@ def test_address_arrives_after_the_load():
 	run("ip address add 198.51.100.7/24 dev n4")
 	try:
 		assert ask(host(POOL6), endpoint("server", SERVER), POOL6 + SERVER)[0] == "198.51.100.7"
+		assert "the router has got an address of its pool4" in run("dmesg")
 	finally:
 		run("ip address del 198.51.100.7/24 dev n4")
+	assert settings("transit") == (1,)
 	run("ip route flush 198.51.100.7")
 
 
@@ -133,6 +180,7 @@ def test_retired_settings():
 		with inside("nat"):
 			assert not os.path.exists(f"/proc/sys/net/nat64/default/{name.replace('-', '_')}")
 	assert "offload=0 is retired" in run("nat64ctl instance set lan offload=0")
+	run("nat64ctl load /dev/null")
 	assert run("nat64ctl load -", f"{PLAIN} failover=first tcp-reset=0\n") == ""
 
 
@@ -185,6 +233,35 @@ def test_closed_to_each_kind_of_uplink():
 	assert not is_refused()
 	assert "list their prefixes in clients" in run("nat64ctl check")
 	run("ip nexthop flush")
+
+
+def test_closed_on_an_uplink_without_the_default_route():
+	far = "2001:db8:bad::1"
+
+	def opens():
+		with endpoint("server", far) as stranger, endpoint("nat", "2001:db8:f::1") as router:
+			stranger.sendto(b"x", (POOL6 + PRINTER, 9))
+			stranger.sendto(b"x", router.getsockname()[:2])
+			router.recv(1)
+			return f"{far}#{stranger.getsockname()[1]} " in run("nat64ctl session list lan")
+
+	uplink_up()
+	start()
+	run(f"ip address replace {far}/128 dev lo", namespace="server")
+	assert not opens()
+	try:
+		run(f"ip route add {far} {GATEWAY}")
+		assert "no IPv6 default route marks the uplink" in run("nat64ctl check", status=4)
+		run(f"ip route del {far}")
+		run("ip route add ::/0 dev lte")
+		assert not opens()
+		run(f"ip route add {far} dev lte")
+		assert not opens()
+		run(f"nat64ctl instance set lan clients={far}/128")
+		assert opens()
+	finally:
+		run(f"ip -6 route flush {far}")
+		run("ip -6 route flush exact ::/0")
 
 
 def test_clients():

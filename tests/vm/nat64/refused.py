@@ -235,8 +235,10 @@ def test_source_routing():
 
 for prefix in (ROUTED_POOL, POOL4):
 	run(f"ip route add {prefix} via 198.51.100.1", namespace="server")
+run(f"ip route add 2001:db8:8000::/48 via {HOST6}")  # for scatter(): a source without a route opens no session
 try:
 	main(globals())
 finally:
+	run("ip route del 2001:db8:8000::/48")
 	run(f"ip route del {POOL4}", namespace="server")
 	run("nat64ctl load /dev/null")
