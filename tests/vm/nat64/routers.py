@@ -2,7 +2,7 @@
 """Compares the verdicts of a router with and without the translator, for every source, destination and service.
 
 An IPv4 host must get the same verdict. An IPv6 host must get that of the IPv6 rules if they stop it, and otherwise that
-of an IPv4 host on its interface with a pool4 address. The kernel gives both of those without the translator.
+of an IPv4 host on its interface with a masqueraded pool4 address. The kernel gives both without the translator.
 
 usage: routers.py GENERATED
 """
@@ -126,7 +126,10 @@ def survey_ipv4():
 
 def expect_ipv6(name):
 	run(f"ip route add {POOL4} via {LANS[name]}")
+	run("nft -f -", "table ip pool { chain last { type nat hook postrouting priority 110; "
+	    f"ip saddr {POOL4} masquerade; }}; }}\n")
 	as_ipv4 = survey(name, POOL4)
+	run("nft delete table ip pool")
 	run(f"ip route del {POOL4}")
 	routes = [f"{POOL6}{address} via {NEIGHBOURS[neighbour]}\n" for address, (_, neighbour) in DESTINATIONS.items()]
 	run("ip -batch -", "".join(f"route add {route}" for route in routes))
@@ -156,7 +159,7 @@ def compare(title):
 
 
 def compare_routed(title):
-	"""The differences with the guides' routed pools, where the IPv6 rules alone decide about a remote server."""
+	"""The differences with the guides' routed pools and transit=0, where the IPv6 rules alone decide."""
 	def verdicts():
 		found = {(name, *service): probe(name, "::", POOL6 + "203.0.113.5", *service)
 			 for name in LANS for service in rulesets.SERVICES}
@@ -167,7 +170,7 @@ def compare_routed(title):
 	assert len(setups) == 2, setups
 	wanted, faults = verdicts(), []
 	for setup in setups:
-		run("nat64ctl load -", setup)
+		run("nat64ctl load -", setup.replace("\n", " transit=0\n", 1))
 		faults += [f"{title}: {setup!r}: {case}: expected {wanted[case]}, got {got}"
 			   for case, got in verdicts().items() if got != wanted[case]]
 		run("nat64ctl load /dev/null")
