@@ -91,11 +91,12 @@ final class DvmOptions {
 	static String apply() {
 		String variable = readVariable(VARIABLE), manager = System.getProperty(DvmManager.PROPERTY);
 		String brokers = readVariable(BROKER_VARIABLE);
-		if (brokers != null && variable != null)
-			throw new SecurityException(VARIABLE + " and " + BROKER_VARIABLE + " both supply a policy; remove one of them");
+		String option = System.getProperty(DvmManager.POLICY_PROPERTY);
+		if (brokers != null && (variable != null || option != null))
+			throw new SecurityException((variable != null ? VARIABLE : "-D" + DvmManager.POLICY_PROPERTY) + " and "
+				+ BROKER_VARIABLE + " both supply a policy; remove one of them");
 		if (brokers != null)
 			return joinBrokers(brokers);
-		String option = System.getProperty(DvmManager.POLICY_PROPERTY);
 		boolean hasVariable = variable != null;
 		String file = fileOf(hasVariable ? variable : option);
 		if (option != null && !new File(file).getAbsoluteFile().equals(new File(fileOf(option)).getAbsoluteFile()))

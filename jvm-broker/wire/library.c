@@ -14,7 +14,8 @@
 #define MAVEN_DIRECTORY "META-INF/maven/"
 #define PROPERTIES_MAX 65536    /* bytes */
 #define INFLATED_MAX (1u << 30) /* bytes, of all entries that one scan reads */
-#define LIBRARIES_MAX 2000      /* of one JAR */
+#define GROUP_PARTS 3 /* that packages share with their group: com.fasterxml.jackson.core has ...jackson.databind */
+#define LIBRARIES_MAX 2000 /* of one JAR */
 
 /* The length of "GROUP:ARTIFACT" at the start of the text, or 0. */
 static size_t name_measure(const char *text)
@@ -45,6 +46,9 @@ bool library_selector_is_valid(const char *selector)
 
 	/* Maven prints GROUP:ARTIFACT:jar:VERSION, in which "jar:VERSION" would be a version that nothing has. */
 	if (strchr(library_version(selector), ':'))
+		return false;
+	/* Nothing has Gradle's dynamic version "2.+" either. */
+	if (len && selector[strlen(selector) - 1] == '+')
 		return false;
 	return len && (!selector[len] || maven_range_is_valid(library_version(selector)));
 }
@@ -155,7 +159,8 @@ struct scan {
 	struct archive_inflater *inflater;
 	struct keel_arena arena;
 	uint64_t inflated;
-	json_t *nested; /* NULL: they are not listed */
+	const char *path; /* of the outermost archive */
+	json_t *nested;   /* NULL: they are not listed */
 };
 
 static const uint8_t *scan_read(struct scan *scan, const struct archive *archive, const struct archive_entry *entry)
@@ -225,10 +230,56 @@ static bool entry_is_archive(const struct archive_entry *entry)
 	       archive_entry_ends(entry, ".rar");
 }
 
+/* The directory may have a prefix, such as BOOT-INF/classes/ or that of relocated classes. */
+static bool directory_has_group(const char *directory, size_t size, const json_t *jar)
+{
+	json_t *library;
+	size_t i;
+
+	json_array_foreach(json_object_get(jar, "libraries"), i, library) {
+		const char *name = json_string_value(library);
+		char group[LIBRARY_NAME_MAX];
+		size_t len = 0;
+
+		for (unsigned parts = 0; parts < GROUP_PARTS && (!len || name[len - 1] != ':'); len++) {
+			group[len] = name[len] == '.' || name[len] == ':' ? '/' : name[len];
+			parts += group[len] == '/';
+		}
+		if (memmem(directory, size, group, len))
+			return true;
+	}
+	return false;
+}
+
+/* Other classes may be those of a library that was merged without its pom.properties. */
+static bool classes_are_known(const struct archive *archive, const json_t *jar, bool has_properties)
+{
+	const char *known = "";
+	size_t known_len = 0;
+
+	for (uint32_t i = 0; i < archive->n; i++) {
+		const struct archive_entry *entry = &archive->entries[i];
+		const char *slash = memrchr(entry->name, '/', entry->name_len);
+		const size_t len = slash ? (size_t)(slash + 1 - entry->name) : 0;
+
+		if (!archive_entry_ends(entry, ".class") || archive_entry_ends(entry, "module-info.class"))
+			continue;
+		/* No library has classes without a package. */
+		if (len ? len == known_len && !memcmp(known, entry->name, len) : has_properties)
+			continue;
+		if (!directory_has_group(entry->name, len, jar))
+			return false;
+		known = entry->name;
+		known_len = len;
+	}
+	return true;
+}
+
 static void scan_archive(struct scan *scan, const uint8_t *data, size_t size, unsigned level, json_t *jar)
 {
 	struct archive archive = { 0 };
 	bool complete = !archive_open_as_java(data, size, NULL, &scan->arena, &archive);
+	bool has_properties;
 
 	for (uint32_t i = 0; i < archive.n; i++) {
 		const struct keel_arena_mark mark = keel_arena_mark(&scan->arena);
@@ -240,14 +291,17 @@ static void scan_archive(struct scan *scan, const uint8_t *data, size_t size, un
 			complete &= scan_nested(scan, &archive, entry, level, jar);
 		keel_arena_rewind(&scan->arena, mark);
 	}
-	if (!complete)
+	has_properties = json_object_get(jar, "libraries") != NULL;
+	if (level == 1)
+		library_add_path(jar, scan->path);
+	if (!complete || (json_object_get(jar, "libraries") && !classes_are_known(&archive, jar, has_properties)))
 		json_object_set_new(jar, "partial", json_true());
 }
 
-json_t *library_scan(int fd, size_t size, bool list_nested)
+json_t *library_scan(int fd, size_t size, const char *path, bool list_nested)
 {
 	json_t *jars = json_pack("[{}]");
-	struct scan scan = { .inflater = archive_inflater_new(), .nested = list_nested ? jars : NULL };
+	struct scan scan = { .inflater = archive_inflater_new(), .path = path, .nested = list_nested ? jars : NULL };
 	void *data = mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
 
 	keel_arena_init(&scan.arena, 0);

@@ -23,9 +23,10 @@ json_t *library_revoked_selectors(json_t *revoked);
 /* Adds the library that a path in a Maven repository names, if it names one. */
 void library_add_path(json_t *jar, const char *path);
 /*
- * Describes the archive in the first bytes of a file from each pom.properties. Returns a new array: the archive, and
- * then, if list_nested, each nested JAR with its "path" and "sha256". "partial" marks a JAR that could not be read whole.
+ * Describes the archive in the first bytes of a file from its path and each pom.properties. Returns a new array: the
+ * archive, and then, if list_nested, each nested JAR with its "path" and "sha256". "partial" marks a JAR that could not
+ * be read whole, or has classes outside the groups of its libraries.
  */
-json_t *library_scan(int fd, size_t size, bool list_nested);
+json_t *library_scan(int fd, size_t size, const char *path, bool list_nested);
 
 #endif

@@ -28,6 +28,8 @@
 #define AGENT_TRAINING_SECONDS 60 /* after which a JVM that still runs has finished starting */
 #define AGENT_NAME_MAX 256
 #define AGENT_TEXT_MAX 1024
+#define AGENT_JARS_MAX (WIRE_BODY_MAX - 8192) /* bytes */
+#define AGENT_JAR_OVERHEAD 86                 /* bytes of a JAR in the list, apart from its path and its libraries */
 
 /* One for each broker */
 struct contact {
@@ -68,6 +70,26 @@ static bool agent_wait(const struct agent *agent, int milliseconds)
 	return poll(&(struct pollfd){ agent->stop, POLLIN }, 1, milliseconds) <= 0;
 }
 
+/* Drops libraries until the list fits a request, first those that nested JARs repeat. Such a JAR counts as unknown. */
+static void jars_shrink(json_t *jars)
+{
+	static const char *const keys[] = { "contains", "libraries" };
+	size_t size = json_dumpb(jars, NULL, 0, JSON_COMPACT);
+
+	for (size_t k = 0; k < KEEL_COUNT(keys); k++)
+		for (size_t i = json_array_size(jars); i-- && size > AGENT_JARS_MAX;) {
+			json_t *jar = json_array_get(jars, i);
+
+			size -= json_dumpb(jar, NULL, 0, JSON_COMPACT);
+			if (!json_object_del(jar, keys[k]))
+				json_object_set_new(jar, "partial", json_true());
+			/* The broker infers it. */
+			if (!json_object_get(jar, "libraries"))
+				json_object_del(jar, "partial");
+			size += json_dumpb(jar, NULL, 0, JSON_COMPACT);
+		}
+}
+
 static json_t *agent_describe(struct agent *agent)
 {
 	const char *jdk = wire_text(json_object_get(agent->options.launch, "jdk"), "name");
@@ -76,9 +98,10 @@ static json_t *agent_describe(struct agent *agent)
 	pthread_mutex_lock(&agent->mutex);
 	description = json_deep_copy(agent->identity);
 	jars = json_deep_copy(agent->jars);
-	json_object_set_new(description, "partial", json_boolean(agent->jars_truncated));
+	json_object_set_new(description, "partial", json_boolean(agent->jars_truncated || agent->options.has_unlisted));
 	json_object_set_new(description, "stoppable", json_true());
 	pthread_mutex_unlock(&agent->mutex);
+	jars_shrink(jars);
 	json_object_update_new(description,
 			       json_pack("{s:i, s:I, s:I, s:o, s:o, s:o}", "pid", (int)agent->options.pid, "started",
 					 (json_int_t)agent->started, "serial", (json_int_t)agent->serial, "jdk",
@@ -271,13 +294,13 @@ static void state_deliver(evutil_socket_t fd, short events, void *arg)
 		agent->options.terminate(agent->options.context);
 }
 
-/* The list stays small enough for one request. */
+/* The paths and digests stay small enough for one request. */
 static void jar_add(struct agent *agent, const json_t *jar)
 {
-	const size_t size = json_dumpb(jar, NULL, 0, JSON_COMPACT) + 1;
+	const size_t size = json_dumpb(json_object_get(jar, "path"), NULL, 0, JSON_ENCODE_ANY) + AGENT_JAR_OVERHEAD;
 
 	pthread_mutex_lock(&agent->mutex);
-	if (agent->jars_size + size < WIRE_BODY_MAX - 8192) {
+	if (agent->jars_size + size < AGENT_JARS_MAX) {
 		json_array_append_new(agent->jars, json_deep_copy(jar));
 		agent->jars_size += size;
 	} else if (!agent->jars_truncated) {

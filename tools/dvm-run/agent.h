@@ -18,6 +18,7 @@ struct agent_options {
 	pid_t pid;
 	size_t broker;          /* that has asked for the class list */
 	json_t *inventory;      /* inventory.h */
+	bool has_unlisted;      /* the class path has code that the inventory cannot describe */
 	const json_t *launch;   /* the signed document; NULL if the JVM has joined by itself */
 	const json_t *request;  /* that it answers */
 	const char *class_list; /* the file that the JVM writes for the broker; NULL = none */

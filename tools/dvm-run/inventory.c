@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tools/dvm-run/inventory.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -38,9 +40,8 @@ static void file_add(json_t *inventory, const char *file, const char *path, cons
 {
 	KEEL_AUTO_CLOSE int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 	struct stat status = { 0 };
-	WIRE_AUTO_JSON json_t *jars = library_scan(fd, fstat(fd, &status) ? 0 : (size_t)status.st_size, true);
+	WIRE_AUTO_JSON json_t *jars = library_scan(fd, fstat(fd, &status) ? 0 : (size_t)status.st_size, path, true);
 
-	library_add_path(json_array_get(jars, 0), path);
 	jar_add(inventory, json_array_get(jars, 0), path, sha256);
 	for (size_t i = 1; i < json_array_size(jars); i++) {
 		json_t *jar = json_array_get(jars, i);
@@ -102,6 +103,41 @@ bool inventory_add_loaded(json_t *inventory, const json_t *launch, const char *f
 	jar = json_object();
 	jar_add(inventory, jar, location, sha256);
 	return true;
+}
+
+static bool element_add(json_t *inventory, const char *element)
+{
+	KEEL_AUTO_FREE char *file = realpath(*element ? element : ".", NULL);
+	struct wire_digests digests = { 0 };
+
+	if (!file)
+		return errno == ENOENT;
+	wire_location_digests(&digests, file, file);
+	if (digests.n)
+		inventory_add_loaded(inventory, NULL, file, file, digests.hex[0]);
+	return digests.n > 0;
+}
+
+bool inventory_add_class_path(json_t *inventory, const char *class_path)
+{
+	KEEL_AUTO_FREE char *elements = wire_printf("%s", class_path);
+	bool complete = true;
+
+	for (char *rest = elements; rest;) {
+		const char *element = strsep(&rest, ":");
+		KEEL_AUTO_FREE char *pattern = wire_printf("%s.{jar,JAR}", element);
+		glob_t found = { 0 };
+
+		if (!wire_is_wildcard(element)) {
+			complete &= element_add(inventory, element);
+			continue;
+		}
+		complete &= !glob(pattern, GLOB_BRACE | GLOB_PERIOD, NULL, &found);
+		for (size_t i = 0; i < found.gl_pathc; i++)
+			complete &= element_add(inventory, found.gl_pathv[i]);
+		globfree(&found);
+	}
+	return complete;
 }
 
 json_t *inventory_revoked(json_t *inventory, json_t *revoked)

@@ -14,6 +14,8 @@ void inventory_add_served(json_t *inventory, const json_t *launch, const char *d
 /* Adds a JAR from which the JVM loads a class, unless it is served or known. file is the outermost archive. */
 bool inventory_add_loaded(json_t *inventory, const json_t *launch, const char *file, const char *location,
 			  const char *sha256);
+/* Adds the JARs of a local class path. False if it also has a directory or a file that cannot be read. */
+bool inventory_add_class_path(json_t *inventory, const char *class_path);
 /* A new object with the revocations, and the digests of the JARs that have a revoked library. */
 json_t *inventory_revoked(json_t *inventory, json_t *revoked);
 

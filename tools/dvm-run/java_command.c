@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "jvm-broker/wire/wire.h"
 #include "tools/lib/keel/buffer.h"
@@ -148,6 +149,21 @@ int java_command_files(const struct java_command *command, json_t *files)
 		leading += !local;
 	}
 	return leading;
+}
+
+bool java_command_has_directory(const struct java_command *command)
+{
+	KEEL_AUTO_FREE char *elements = command->class_path ? wire_printf("%s", command->class_path) : NULL;
+	struct stat status;
+
+	for (char *rest = elements; rest;) {
+		const char *element = strsep(&rest, ":");
+
+		if (java_element_is_local(element) && !stat(*element ? element : ".", &status) &&
+		    S_ISDIR(status.st_mode))
+			return true;
+	}
+	return false;
 }
 
 char *java_command_localize(const struct java_command *command, const char *directory)

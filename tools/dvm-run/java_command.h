@@ -32,6 +32,8 @@ void java_command_parse(struct java_command *command, char *const *arguments);
  * not UTF-8.
  */
 int java_command_files(const struct java_command *command, json_t *files);
+/* Whether a local element of the class path is a directory. */
+bool java_command_has_directory(const struct java_command *command);
 /* The argument at class_path_at with its repository paths below directory, to free(). */
 char *java_command_localize(const struct java_command *command, const char *directory);
 

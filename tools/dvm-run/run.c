@@ -164,6 +164,7 @@ static bool run_start_agent(struct run *run, pid_t pid)
 					       .pid = pid,
 					       .broker = run->link.broker,
 					       .inventory = run->inventory,
+					       .has_unlisted = run->has_unlisted,
 					       .launch = run->launch,
 					       .request = run->request,
 					       .class_list = run->class_list,
@@ -198,6 +199,7 @@ int run_start(struct run *run)
 	run->hangup = run->base ? evsignal_new(run->base, SIGHUP, run_on_hangup, run) : NULL;
 	if (!run->hangup)
 		return -ENOMEM;
+	run->has_unlisted = java_command_has_directory(&run->command);
 	run_take_revocations(run, run->state);
 	ret = policy_apply(run, run->state);
 	if (ret)
@@ -230,6 +232,7 @@ int run_serve(struct run *run, const char *jdk)
 	if (!run->state || !run->base)
 		return -ENOMEM;
 	session_check_jdk_source(jdk);
+	run->has_unlisted = !inventory_add_class_path(run->inventory, run->command.class_path ?: getenv("CLASSPATH") ?: ".");
 	run_take_revocations(run, run->state);
 	ret = policy_apply(run, run->state);
 	if (ret)

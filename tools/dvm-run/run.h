@@ -19,6 +19,7 @@ struct run {
 	json_t *request, *launch, *state;
 	json_t *revoked; /* of the newest state, even if its policy could not be applied */
 	json_t *inventory;
+	bool has_unlisted;                /* see agent.h */
 	size_t revoked_n;                 /* digests in the active table */
 	struct keel_buffer sealed_launch; /* empty if the broker is down */
 	char *launch_name;                /* in the cache */

@@ -334,7 +334,7 @@ static void clients_print(json_t *answer)
 				puts("    libraries unknown");
 		}
 		if (json_object_get(client, "unlisted"))
-			puts("  more JARs than the client can list; libraries unknown");
+			puts("  a directory of classes, or more JARs than the client can list; libraries unknown");
 	}
 }
 

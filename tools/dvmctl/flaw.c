@@ -98,6 +98,8 @@ static void plan_print(const json_t *answer)
 
 	json_array_foreach(json_object_get(answer, "clients"), i, client)
 		outcome_print(json_object_get(client, "stop") ? "would stop" : "would keep running", client);
+	if (i)
+		puts("a client counts if it or a child JVM has loaded the code since its start, or has it on the class path");
 }
 
 int run_revoke(const struct given *given, char **operands, int n)
@@ -195,6 +197,9 @@ int run_stop(const struct given *given, char **operands, int n)
 	if (!order)
 		return status;
 	revocation_print(order);
+	fputs("a JVM that has not reached the broker since ", stdout);
+	time_print(wire_number(order, "since"));
+	puts(", when it started, is missed; repeat the command when one returns");
 	if (!json_array_size(json_object_get(order, "clients"))) {
 		puts("no running client is known to have it");
 		return status;

@@ -140,6 +140,7 @@ static bool survey_library(struct survey *survey, const json_t *client, json_t *
 /* An unreachable client may well run. */
 static void survey_run(struct survey *survey, const struct roster *roster)
 {
+	WIRE_AUTO_JSON json_t *known = roster_libraries(roster);
 	json_t *client, *jar, *library;
 	const char *id;
 	size_t i, k;
@@ -149,9 +150,13 @@ static void survey_run(struct survey *survey, const struct roster *roster)
 
 		if (json_object_get(client, "exit_status"))
 			continue;
-		json_array_foreach(json_object_get(client, "jars"), i, jar)
-			json_array_foreach(json_object_get(jar, "libraries"), k, library)
+		json_array_foreach(json_object_get(client, "jars"), i, jar) {
+			const json_t *libraries =
+				json_object_get(json_object_get(known, wire_text(jar, "sha256")), "libraries");
+
+			json_array_foreach(libraries, k, library)
 				affected |= survey_library(survey, client, jar, json_string_value(library));
+		}
 		survey->affected += affected;
 		if (affected && survey->uses)
 			json_object_set_new(survey->clients, id, roster_use(client, NULL));

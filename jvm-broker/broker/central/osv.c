@@ -48,20 +48,45 @@ static const char *events_limit(const json_t *events)
 	return highest;
 }
 
+static bool events_are_paired(const json_t *events)
+{
+	json_t *event;
+	int open = 0;
+	size_t i;
+
+	json_array_foreach(events, i, event)
+		open += !!*wire_text(event, "introduced") -
+			(*wire_text(event, "fixed") || *wire_text(event, "last_affected"));
+	return open <= 0;
+}
+
+static void end_lower_to_event(struct end *end, const char *introduced, const json_t *event)
+{
+	end_lower(end, introduced, (struct end){ .version = wire_text(event, "fixed"), .is_fix = true });
+	end_lower(end, introduced, (struct end){ .version = wire_text(event, "last_affected"), .inclusive = true });
+}
+
 /* Events need not be sorted: an interval ends at the lowest end above its start. */
 static void intervals_add(json_t *intervals, const json_t *events, const char *introduced)
 {
 	struct end end = { .version = events_limit(events) };
+	KEEL_AUTO_FREE char *earliest = wire_printf("%s-alpha", introduced);
 	json_t *event;
 	size_t i;
 
 	/* "0" precedes every version, also 0-alpha. */
 	if (!strcmp(introduced, "0"))
 		introduced = "";
-	json_array_foreach(events, i, event) {
-		end_lower(&end, introduced, (struct end){ .version = wire_text(event, "fixed"), .is_fix = true });
-		end_lower(&end, introduced,
-			  (struct end){ .version = wire_text(event, "last_affected"), .inclusive = true });
+	json_array_foreach(events, i, event)
+		end_lower_to_event(&end, introduced, event);
+	/* An inverted range, such as from 9.0.0 to 9.0.0.M10, means the pre-releases. Otherwise only its start is certain. */
+	if (*introduced && !*end.version && events_are_paired(events)) {
+		json_array_foreach(events, i, event)
+			end_lower_to_event(&end, earliest, event);
+		if (*end.version)
+			introduced = earliest;
+		else
+			end = (struct end){ .version = introduced, .inclusive = true };
 	}
 	json_array_append_new(intervals,
 			      json_pack("{s:o, s:o}", "range",

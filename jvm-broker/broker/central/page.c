@@ -265,7 +265,7 @@ static void jars_table(struct page *page, const json_t *jars)
 void page_libraries(struct page *page)
 {
 	size_t total, i;
-	WIRE_AUTO_JSON json_t *uses = roster_find_library(page->roster, page->search, PAGE_ROWS_MAX, &total);
+	WIRE_AUTO_JSON json_t *uses = roster_find_library(page->roster, page->search, NULL, PAGE_ROWS_MAX, &total);
 	json_t *use;
 
 	page_begin(page, "Libraries");

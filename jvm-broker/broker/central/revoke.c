@@ -65,24 +65,31 @@ static int hosts_check(const struct roster *roster, const json_t *hosts, struct 
 	return 0;
 }
 
-/* Returns the client's first such JAR, or NULL. */
-static json_t *client_collect(const json_t *client, const char *sha256, const json_t *selectors, json_t *jars)
+static void jars_collect(const json_t *client, const json_t *selectors, json_t *jars)
 {
-	json_t *first = NULL, *jar;
+	json_t *jar;
 	size_t i;
 
 	json_array_foreach(json_object_get(client, "jars"), i, jar) {
 		const char *library = library_find(jar, selectors);
 
-		if (!library && strcmp(wire_text(jar, "sha256"), sha256) != 0)
-			continue;
-		first = first ?: jar;
 		if (library)
 			json_object_set_new(jars, wire_text(jar, "sha256"),
 					    json_pack("{s:s, s:s}", "path", wire_text(jar, "path"), "library",
 						      library));
 	}
-	return first;
+}
+
+/* By digest, since only another client may know the JAR's libraries. Returns the first such JAR, or NULL. */
+static json_t *client_find_jar(const json_t *client, const char *sha256, const json_t *jars)
+{
+	json_t *jar;
+	size_t i;
+
+	json_array_foreach(json_object_get(client, "jars"), i, jar)
+		if (!strcmp(wire_text(jar, "sha256"), sha256) || json_object_get(jars, wire_text(jar, "sha256")))
+			return jar;
+	return NULL;
 }
 
 static json_t *record_build(const struct revoke_request *request, const json_t *client)
@@ -124,8 +131,10 @@ int revoke_run(struct central *central, const struct revoke_request *request, js
 		ret = hosts_check(&central->roster, request->hosts, error);
 	if (ret)
 		return ret;
+	json_object_foreach(central->roster.clients, id, client)
+		jars_collect(client, selectors, jars);
 	json_object_foreach(central->roster.clients, id, client) {
-		json_t *jar = client_collect(client, sha256, selectors, jars), *use;
+		json_t *jar = client_find_jar(client, sha256, jars), *use;
 
 		if (!jar || json_object_get(client, "exit_status"))
 			continue;
@@ -150,9 +159,11 @@ int revoke_run(struct central *central, const struct revoke_request *request, js
 		if (selectors || request->stop)
 			records_store(central, request, clients);
 	}
-	*result = json_pack("{s:I, s:b, s:O*, s:O, s:O, s:I}", "serial", state_serial(&central->state), "dry_run",
+	*result = json_pack("{s:I, s:b, s:O*, s:O, s:O, s:I, s:I}", "serial", state_serial(&central->state), "dry_run",
 			    request->dry_run, "selectors", selectors, "jars", jars, "clients", clients, "unknown",
-			    (json_int_t)(selectors ? roster_count_unknown(&central->roster) : 0));
+			    (json_int_t)(selectors ? roster_count_unknown(&central->roster)
+						   : roster_count_unlisted(&central->roster)),
+			    "since", central->roster.started);
 	return *result ? 0 : -ENOMEM;
 }
 
@@ -172,7 +183,7 @@ static bool file_has_revoked_library(struct central *central, const char *path, 
 	if (!library && !json_object_get(central->scanned, served)) {
 		if (json_object_size(central->scanned) >= SCANNED_MAX)
 			json_object_clear(central->scanned);
-		json_object_set_new(central->scanned, served, library_scan(object->fd, object->size, false));
+		json_object_set_new(central->scanned, served, library_scan(object->fd, object->size, "", false));
 	}
 	if (!library)
 		library = library_find(json_array_get(json_object_get(central->scanned, served), 0), selectors);

@@ -66,6 +66,7 @@ int roster_init(struct roster *roster, const char *directory)
 
 	getrlimit(RLIMIT_NOFILE, &files);
 	roster->clients_max = roster_capacity(files.rlim_cur);
+	roster->started = time(NULL);
 	roster->clients = json_object();
 	roster->records = json_array();
 	roster->path = wire_printf("%s/audit.jsonl", directory);
@@ -218,13 +219,13 @@ bool roster_touch(struct roster *roster, const char *id, json_int_t serial)
 }
 
 /* Digests are pasted in either case, between blanks, after "sha256:". A short word such as "db" is part of a name. */
-static bool jar_matches(const json_t *jar, const char *library, const json_t *selectors)
+static bool jar_matches(const json_t *jar, const json_t *known, const char *library, const json_t *selectors)
 {
 	const size_t len = strlen(library);
 	json_t *own;
 	size_t i;
 
-	if (library_find(jar, selectors))
+	if (library_find(jar, selectors) || library_find(json_object_get(known, wire_text(jar, "sha256")), selectors))
 		return true;
 	/* As a part of the text, version 1.2 would also find 1.20. */
 	json_array_foreach(json_object_get(jar, "libraries"), i, own)
@@ -252,6 +253,60 @@ size_t roster_count_unknown(const struct roster *roster)
 	return count;
 }
 
+size_t roster_count_unlisted(const struct roster *roster)
+{
+	size_t count = 0;
+	const char *id;
+	json_t *client;
+
+	json_object_foreach(roster->clients, id, client)
+		count += !json_object_get(client, "exit_status") && json_object_get(client, "unlisted");
+	return count;
+}
+
+static bool list_has(const json_t *list, const json_t *wanted)
+{
+	json_t *value;
+	size_t i;
+
+	json_array_foreach(list, i, value)
+		if (json_equal(value, wanted))
+			return true;
+	return false;
+}
+
+static void libraries_merge(json_t *known, json_t *jar)
+{
+	const char *sha256 = wire_text(jar, "sha256");
+	json_t *own = json_object_get(jar, "libraries"), *merged, *library;
+	json_t *others = json_object_get(json_object_get(known, sha256), "libraries");
+	size_t i;
+
+	if (!own || json_equal(own, others))
+		return;
+	if (!others) {
+		json_object_set(known, sha256, jar);
+		return;
+	}
+	merged = json_copy(others);
+	json_array_foreach(own, i, library)
+		if (!list_has(others, library))
+			json_array_append(merged, library);
+	json_object_set_new(known, sha256, json_pack("{s:o}", "libraries", merged));
+}
+
+json_t *roster_libraries(const struct roster *roster)
+{
+	json_t *known = json_object(), *client, *jar;
+	const char *id;
+	size_t i;
+
+	json_object_foreach(roster->clients, id, client)
+		json_array_foreach(json_object_get(client, "jars"), i, jar)
+			libraries_merge(known, jar);
+	return known;
+}
+
 json_t *roster_use(const json_t *client, json_t *jar)
 {
 	json_t *use = json_copy((json_t *)client);
@@ -263,17 +318,17 @@ json_t *roster_use(const json_t *client, json_t *jar)
 	return use;
 }
 
-json_t *roster_find_library(const struct roster *roster, const char *text, size_t max, size_t *total)
+json_t *roster_find_library(const struct roster *roster, const char *text, json_t *advised, size_t max, size_t *total)
 {
 	const char *start = text + strspn(text, " \t"), *id;
 	json_t *uses = json_array(), *client, *jar;
 	KEEL_AUTO_FREE char *library = wire_printf("%s", strncasecmp(start, "sha256:", 7) ? start : start + 7);
-	WIRE_AUTO_JSON json_t *selectors = NULL;
+	WIRE_AUTO_JSON json_t *selectors = json_incref(advised), *known = roster_libraries(roster);
 	size_t i;
 
 	for (size_t len = strlen(library); len && strchr(" \t\r\n", library[len - 1]); len--)
 		library[len - 1] = '\0';
-	if (library_selector_is_valid(library))
+	if (!selectors && library_selector_is_valid(library))
 		selectors = json_pack("[s]", library);
 	*total = 0;
 	for (int exited = 0; exited < 2; exited++)
@@ -281,7 +336,7 @@ json_t *roster_find_library(const struct roster *roster, const char *text, size_
 			if (!!json_object_get(client, "exit_status") != exited)
 				continue;
 			json_array_foreach(json_object_get(client, "jars"), i, jar)
-				if (jar_matches(jar, library, selectors) && ++*total <= max)
+				if (jar_matches(jar, known, library, selectors) && ++*total <= max)
 					json_array_append_new(uses, roster_use(client, jar));
 		}
 	return uses;

@@ -18,6 +18,7 @@ struct roster {
 	json_t *records; /* oldest first */
 	char *path;      /* of the audit file */
 	size_t jars, clients_max;
+	json_int_t started; /* it has no client that has been silent since this time */
 };
 
 /* How many clients a broker lists whose limit on descriptors is this. */
@@ -36,13 +37,18 @@ const char *roster_status(const json_t *client);
 json_t *roster_use(const json_t *client, json_t *jar);
 /* Whether the JAR may have a library that its description (library.h) does not name. */
 bool roster_jar_is_unknown(const json_t *jar);
-/* How many such JARs the clients have that have not exited. A list that a client had to cut counts as one. */
+/* How many such JARs the clients have that have not exited. A client's unlisted code counts as one. */
 size_t roster_count_unknown(const struct roster *roster);
+/* How many of these clients have unlisted code, which a search by path or digest misses too. */
+size_t roster_count_unlisted(const struct roster *roster);
+/* A new object: for each digest, a description with the "libraries" that any client knows. It may come from a path. */
+json_t *roster_libraries(const struct roster *roster);
 /*
  * The JARs of all clients whose path or coordinates contain the text, whose digest begins with it, or that have a
- * library that it selects; those of exited clients last. Returns a new array of at most max uses.
+ * library that it selects; those of exited clients last. Returns a new array of at most max uses. advised is NULL, or
+ * the selectors of the advisory that the text names.
  */
-json_t *roster_find_library(const struct roster *roster, const char *text, size_t max, size_t *total);
+json_t *roster_find_library(const struct roster *roster, const char *text, json_t *advised, size_t max, size_t *total);
 /* Appends a client's records as lines of the audit file. Returns 0 or -ENOMEM. */
 int roster_format_records(const json_t *records, const char *address, const char *group, struct keel_buffer *lines);
 /* Lists the records of such lines, which it overwrites. */

@@ -249,6 +249,16 @@ static json_t *revoked_add(json_t *next, const char *key, const struct revocatio
 	return json_object_get(revoked, key);
 }
 
+/* The libraries for which a JAR is revoked tell which other revocations cover it. */
+static int entry_add_library(json_t *entry, json_t *library)
+{
+	WIRE_AUTO_JSON json_t *one = json_pack("[O]", library);
+
+	if (!json_object_get(entry, "libraries"))
+		return json_object_set(entry, "libraries", one);
+	return library_find(entry, one) ? 0 : json_array_extend(json_object_get(entry, "libraries"), one);
+}
+
 int state_revoke(struct state *state, const struct revocation *revocation, struct keel_buffer *error)
 {
 	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
@@ -271,6 +281,8 @@ int state_revoke(struct state *state, const struct revocation *revocation, struc
 		entry = revoked_add(next, id, revocation, serial);
 		if (!entry || !state_is_revoked(state, id))
 			ret |= json_object_set_new(entry, "with", json_string(key));
+		if (json_object_get(entry, "with"))
+			ret |= entry_add_library(entry, json_object_get(value, "library"));
 	}
 	json_object_foreach(revocation->stop, id, value) {
 		if (!json_object_get(next, "stop"))
@@ -307,13 +319,25 @@ static int withdrawal_check(const struct state *state, const char *name, const c
 	return 0;
 }
 
+/* Returns the key of another revocation that covers the JAR of this entry, or NULL. */
+static const char *heir_find(json_t *revoked, const json_t *entry, const char *key)
+{
+	const char *id;
+	json_t *other;
+
+	json_object_foreach(revoked, id, other)
+		if (strcmp(id, key) != 0 && library_find(entry, json_object_get(other, "selectors")))
+			return id;
+	return NULL;
+}
+
 int state_unrevoke(struct state *state, const char *name, const char *actor, struct keel_buffer *error)
 {
 	WIRE_AUTO_JSON json_t *next = json_deep_copy(state->published);
 	json_t *revoked = json_object_get(next, "revoked"), *stop = json_object_get(next, "stop"), *entry;
 	const json_int_t serial = state_next_serial(state);
 	char key[WIRE_SHA256_SIZE];
-	const char *id;
+	const char *id, *heir;
 	void *following;
 	int ret;
 
@@ -323,6 +347,11 @@ int state_unrevoke(struct state *state, const char *name, const char *actor, str
 		return ret;
 	json_object_foreach_safe(revoked, following, id, entry) {
 		if (strcmp(id, key) != 0 && strcmp(wire_text(entry, "with"), key) != 0)
+			continue;
+		heir = heir_find(revoked, entry, key);
+		if (heir && json_object_set_new(entry, "with", json_string(heir)))
+			return -ENOMEM;
+		if (heir)
 			continue;
 		/* Clients keep a revocation until a state names it here. */
 		if (json_object_set_new(json_object_get(next, "withdrawn"), id, json_integer(serial)))

@@ -47,7 +47,7 @@ struct revocation {
 /* Accepts a digest as people paste it: in either case, between blanks, after "sha256:". */
 bool state_digest_parse(const char *text, char out[WIRE_SHA256_SIZE]);
 int state_revoke(struct state *state, const struct revocation *revocation, struct keel_buffer *error);
-/* Also withdraws the JARs that were revoked with the libraries, and the orders to stop. */
+/* Also withdraws the JARs that were revoked only with these libraries, and the orders to stop. */
 int state_unrevoke(struct state *state, const char *name, const char *actor, struct keel_buffer *error);
 
 /* For group.c: the serial number of the next change, in any group. */
