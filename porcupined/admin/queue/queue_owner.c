@@ -83,6 +83,26 @@ static bool account_has_ref(struct queue_owners *owners, struct mail *mail, cons
 	return ret > 0;
 }
 
+/* When the account gave up the address, or 0 if the address's mark is not the account's. */
+static uint64_t account_had_until(struct queue_owners *owners, struct mail *mail, const char *address)
+{
+	const json_t *known = json_object_get(owners->matches, address);
+	struct used_name mark;
+	uint64_t until;
+	int ret;
+
+	if (known)
+		return (uint64_t)json_integer_value(known);
+	ret = used_name_read(mail, address, &mark);
+	if (!ret && used_name_time(&mark))
+		ret = person_has_id(mail, &owners->account, &mark.owner);
+	if (ret < 0)
+		owners->error = ret;
+	until = ret > 0 ? used_name_time(&mark) : 0;
+	cache_set(owners, &owners->matches, address, json_integer((json_int_t)until));
+	return until;
+}
+
 struct party {
 	const char *ref, *recorded;
 };
@@ -94,8 +114,11 @@ static bool party_matches(struct queue_owners *owners, struct mail *mail, const 
 
 	if (!party.recorded)
 		return false;
-	if (!party.ref)
-		return arrived > owners->since && !strcmp(party.recorded, address);
+	if (!party.ref) {
+		if (!strcmp(party.recorded, address))
+			return arrived > owners->since;
+		return owners->has_account && arrived && arrived <= account_had_until(owners, mail, party.recorded);
+	}
 	if (owners->has_account)
 		return account_has_ref(owners, mail, party.ref);
 	last = party_address(owners, mail, party.ref, party.recorded);

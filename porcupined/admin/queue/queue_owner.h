@@ -10,7 +10,7 @@
 
 /* What one command has looked up. A zeroed one is empty. */
 struct queue_owners {
-	json_t *addresses, *matches; /* by reference */
+	json_t *addresses, *matches; /* by reference; matches also by the address of an entry without one */
 	bool is_loaded, has_account;
 	struct store_account account; /* at the selected address */
 	uint64_t since;               /* when another person last gave up that address, or 0 */
