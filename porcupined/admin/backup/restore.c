@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "porcupined/admin/directory/provision.h"
 #include "porcupined/admin/rename/rename.h"
 #include "porcupined/admin/transfer/backup.h"
 #include "porcupined/mail/person.h"
@@ -374,6 +375,22 @@ static void lost_record(struct restore *restore, const struct backup_job *job)
 		restore_note(restore, "%s; repeat the command", keel_buffer_text(&why));
 }
 
+/* The directory's synchronization would create the accounts that the restore has not reached. */
+static int restore_hold_sync(const struct restore *restore, bool holds)
+{
+	const struct store_property_edit edit = {
+		.property = { .key = PROVISION_RESTORE_KEY, .value = "1", .len = holds }, .remove = !holds
+	};
+	struct store_account site;
+	int ret;
+
+	if (restore->selection.scope != SELECTION_SITE || restore->selection.dry_run || restore->mail_only ||
+	    restore->lost)
+		return 0;
+	ret = admin_site_account(restore->admin->mail, &site);
+	return ret ? ret : admin_property_edit(restore->admin->mail, &site, &edit);
+}
+
 static int restore_run(struct restore *restore, struct backup_job *job, json_t **result)
 {
 	KEEL_CLEANUP(backup_reader_exit) struct backup_reader reader;
@@ -384,10 +401,14 @@ static int restore_run(struct restore *restore, struct backup_job *job, json_t *
 	restore->set = &reader.set;
 	restore->time = job->time;
 	restore->saved = reader.saved;
+	ret = restore_hold_sync(restore, true);
 	/* First, because only a site without accounts takes them, and a run may be interrupted. */
-	if (restore->selection.scope == SELECTION_SITE && !restore->mail_only && reader.has_settings)
+	if (!ret && restore->selection.scope == SELECTION_SITE && !restore->mail_only && reader.has_settings)
 		restore_settings(restore, job);
-	ret = restore_selected(restore);
+	if (!ret)
+		ret = restore_selected(restore);
+	if (!ret)
+		ret = restore_hold_sync(restore, false);
 	if (!ret) {
 		lost_record(restore, job);
 		*result = restore_result(restore, job);

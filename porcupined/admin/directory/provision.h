@@ -5,9 +5,12 @@
 
 #include "porcupined/admin/admin.h"
 
+/* Of the site, from the start of a restore of the whole site until its end. Nothing is synchronized meanwhile. */
+#define PROVISION_RESTORE_KEY "restore/unfinished"
+
 struct provision_options {
 	bool dry_run;
-	bool force;              /* apply a listing that lacks many entries */
+	bool force;              /* apply a listing that lacks many entries; give up an unfinished restore */
 	bool adopt;              /* see struct plan */
 	const char *same_person; /* the same; may be NULL */
 };

@@ -188,6 +188,30 @@ static json_t *report_build(const struct sync *sync, const struct plan *plan, co
 			 sync->inherited);
 }
 
+/* A restore gives only mail to an account that was created ahead of it: no suspension, role or share. */
+static int sync_check_restore(const struct sync *sync, const struct provision_options *options)
+{
+	static const struct store_property_edit end = { .property.key = PROVISION_RESTORE_KEY, .remove = true };
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer value = { 0 };
+	struct mail *mail = sync->admin->mail;
+	struct store_account site;
+	int ret;
+
+	if (options->dry_run)
+		return 0;
+	ret = admin_site_account(mail, &site);
+	if (!ret)
+		ret = admin_property_read(mail, &site, PROVISION_RESTORE_KEY, &value, &(uint64_t){ 0 });
+	if (ret || !value.len)
+		return ret;
+	if (options->force)
+		return admin_property_edit(mail, &site, &end);
+	return admin_say(sync->error, -EINPROGRESS,
+			 "the synchronization waits until the restore of the site is complete; if that was "
+			 "interrupted, repeat it, or give it up with %s",
+			 remedy_command("directory sync --force", NULL).text);
+}
+
 /* Returns -EBUSY without a report if another synchronization runs, or has run since this one began. */
 static int sync_try(struct sync *sync, const struct provision_options *options, json_t **report)
 {
@@ -205,9 +229,14 @@ static int sync_try(struct sync *sync, const struct provision_options *options, 
 	plan.max_shrink = options->force ? 100 : config.max_shrink;
 	plan.same_person = options->same_person;
 	if (!ret)
+		ret = sync_check_restore(sync, options);
+	if (!ret)
 		ret = directory_list(directory, &listing, sync->error);
 	if (!ret)
 		ret = plan_load(&plan, sync->admin, &listing);
+	/* A restore may have begun meanwhile, and added the domains. */
+	if (!ret)
+		ret = sync_check_restore(sync, options);
 	if (ret)
 		return ret;
 	sync->missing = options->force ? 0 : plan_check_missing(&plan, directory, sync->error);
