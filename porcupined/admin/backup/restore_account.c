@@ -8,6 +8,7 @@
 #include "porcupined/mail/person.h"
 #include "porcupined/mail/queue/queue.h"
 #include "porcupined/mail/used_name.h"
+#include "porcupined/mail/value/address.h"
 #include "porcupined/mail/value/directory_id.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -58,6 +59,23 @@ static int target_find_person(struct target *target)
 	return 0;
 }
 
+/* Whether the account follows the saved one's first copy, which has left the mark. Returns 1, 0 or -errno. */
+static int target_is_second_copy(const struct target *target, const struct used_name *mark)
+{
+	const struct store_account *saved = &target->saved->account;
+	char ref[ACCOUNT_REF_SIZE];
+	struct store_account first;
+	int ret;
+
+	/* A colleague who was renamed to the address has kept the bucket of another. */
+	if (target->account.bucket != address_bucket(saved->address))
+		return 0;
+	ret = person_successor(target->restore->admin->mail, &saved->id, ref);
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	return account_ref_parse(ref, &first) && !restore_id_compare(&mark->owner, &first.id);
+}
+
 /* Releases up to 0.6.0 have restored accounts without their person. Returns 1, 0 or -errno. */
 static int target_is_earlier_copy(const struct target *target)
 {
@@ -70,8 +88,10 @@ static int target_is_earlier_copy(const struct target *target)
 	ret = used_name_read(target->restore->admin->mail, saved->address, &mark);
 	if (ret)
 		return ret;
-	return !used_name_time(&mark) || !restore_id_compare(&mark.owner, &saved->id) ||
-	       !restore_id_compare(&mark.owner, &target->account.id);
+	if (!used_name_time(&mark) || !restore_id_compare(&mark.owner, &saved->id) ||
+	    !restore_id_compare(&mark.owner, &target->account.id))
+		return 1;
+	return target_is_second_copy(target, &mark);
 }
 
 /* Whether the restored account that has the saved one's name is the same person's: 1, 0 or -errno. */
@@ -246,7 +266,11 @@ static int target_restore(struct target *target)
 		restore_note(restore,
 			     "%s: was created again after the backup, and keeps its current password and settings",
 			     target->account.address);
-	return restore_scripts(restore, target->saved, &target->account);
+	ret = restore_scripts(restore, target->saved, &target->account);
+	if (ret || target->kind != TARGET_OTHER)
+		return ret;
+	/* Last, because a repeat then takes the account for the original, and adds no mail to it. */
+	return targets_record_persons(target, 1);
 }
 
 /* ---- removed accounts ---- */

@@ -149,6 +149,14 @@ static uint32_t uids_next(const struct restore *restore, const struct store_save
 	return saved->uidnext + UID_GAP + (uint32_t)(age < UID_GAP_AGE_MAX ? age : UID_GAP_AGE_MAX);
 }
 
+static void uids_note_taken(const struct copier *copier)
+{
+	restore_note(copier->restore,
+		     "%s: %s: new mail has taken UIDs of the backup, so the mailbox got a new UIDVALIDITY; "
+		     "IMAP clients will download it again",
+		     copier->account->address, copier->target.name);
+}
+
 /* Sets *keeps if the target has the backup's UIDVALIDITY from a restore, and has not yet passed the gap. */
 static int uids_adopt(struct copier *copier, const struct store_saved_mailbox *saved, bool *keeps)
 {
@@ -160,10 +168,14 @@ static int uids_adopt(struct copier *copier, const struct store_saved_mailbox *s
 		return 0;
 	if (target->uidnext != 1) {
 		*keeps = target->uidvalidity == saved->uidvalidity && target->uidnext < saved->uidnext + UID_GAP;
+		if (target->uidvalidity != saved->uidvalidity)
+			uids_note_taken(copier);
 		return 0;
 	}
 	ret = target_command(copier, MAIL_MAILBOX_ADOPT, saved->uidvalidity);
 	*keeps = !ret;
+	if (ret == -ENOTEMPTY)
+		uids_note_taken(copier);
 	return ret == -ENOTEMPTY || ret == -ESTALE ? 0 : ret;
 }
 
@@ -205,10 +217,7 @@ static int uids_finish(struct copier *copier, const struct store_saved_mailbox *
 		ret = uids_verify(copier, saved, next, &intact);
 	if (ret || intact)
 		return ret;
-	restore_note(copier->restore,
-		     "%s: %s: new mail has taken UIDs of the backup, so the mailbox got a new UIDVALIDITY; "
-		     "IMAP clients will download it again",
-		     copier->account->address, copier->target.name);
+	uids_note_taken(copier);
 	return target_command(copier, MAIL_MAILBOX_RENEW, 0);
 }
 
