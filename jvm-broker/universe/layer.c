@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* The classes of one artefact after another on top of the same tables. */
-#include <assert.h>
 #include <string.h>
 
 #include "jvm-broker/universe/builder.h"
+#include "tools/lib/keel/assert.h"
 
 enum universe_reason universe_layer_init(const struct universe_builder *base, struct universe_builder *layer)
 {
@@ -63,8 +63,8 @@ static void table_restore(struct keel_buffer *table, const struct keel_buffer *b
 
 void universe_layer_clear(const struct universe_builder *base, struct universe_builder *layer)
 {
-	assert(!layer->failed);
-	assert(layer->modules.len == base->modules.len);
+	keel_assert(!layer->failed);
+	keel_assert(layer->modules.len == base->modules.len);
 	while (layer->strings_n > base->strings_n)
 		layer_remove_last_string(layer);
 	layer->ends.len = base->ends.len;
