@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Keeps the search index. A pass walks every account that has an index or much mail; between passes, only those that
- * searches have found wanting. See Documentation/design/imap-search.md.
+ * searches have found wanting. See Documentation/design/imap.md.
  */
 #include <errno.h>
 #include <sys/param.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Deleting so that porcupinectl undelete can undo it, and erasing for good. See Documentation/design/undelete.md. The
+ * Deleting so that porcupinectl undelete can undo it, and erasing for good. See Documentation/design/restore.md. The
  * calls block.
  */
 #ifndef PORCUPINED_MAIL_KEPT_H

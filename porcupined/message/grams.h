@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The signature of a message: a Bloom filter of the short runs of characters, the grams, in its folded texts. A text that
- * contains a needle has all the needle's grams. See Documentation/design/imap-search.md.
+ * contains a needle has all the needle's grams. See Documentation/design/imap.md.
  */
 #ifndef PORCUPINED_MESSAGE_GRAMS_H
 #define PORCUPINED_MESSAGE_GRAMS_H

@@ -2,7 +2,7 @@
 /*
  * A summary has what a list of messages shows of one message: some header fields, the tree of its parts, and its preview.
  * It holds the message's own bytes and no response text, so a forged one cannot break a protocol's syntax.
- * See Documentation/design/imap-search.md.
+ * See Documentation/design/imap.md.
  */
 #ifndef PORCUPINED_MESSAGE_SUMMARY_H
 #define PORCUPINED_MESSAGE_SUMMARY_H

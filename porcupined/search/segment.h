@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A segment of the search index: the signatures of some consecutive messages of one mailbox. Its file has them by rows, so
- * a probe reads one row for all messages. See Documentation/design/imap-search.md. Pure.
+ * a probe reads one row for all messages. See Documentation/design/imap.md. Pure.
  */
 #ifndef PORCUPINED_SEARCH_SEGMENT_H
 #define PORCUPINED_SEARCH_SEGMENT_H

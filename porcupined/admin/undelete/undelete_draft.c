@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Finds the kept drafts that a later revision or the sent message has replaced. IMAP has no command for that: a client
- * appends the successor and expunges the draft. See Documentation/design/undelete.md.
+ * appends the successor and expunges the draft. See Documentation/design/restore.md.
  */
 #include <ctype.h>
 #include <errno.h>

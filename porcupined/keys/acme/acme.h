@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Certificates by ACME: see Documentation/design/certificates.md. For the main thread, unless stated. */
+/* Certificates by ACME: see Documentation/design/jobs.md. For the main thread, unless stated. */
 #ifndef PORCUPINED_KEYS_ACME_ACME_H
 #define PORCUPINED_KEYS_ACME_ACME_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Deleted messages and removed accounts that are kept for undeletion, as plain values. See
- * Documentation/design/undelete.md.
+ * Documentation/design/restore.md.
  *
  * A kept message is an entry of the hidden account STORE_KEPT of its owner's bucket. Its id is that of its former
  * mailbox, and its UIDL is a label. A kept account is one whose address is replaced by a name that no client can give.
