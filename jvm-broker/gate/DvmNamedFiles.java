@@ -16,7 +16,12 @@ import sun.nio.cs.UTF_8;
 /**
  * The JDK opens the files and URLs that properties name, and reveals their content to any code. A policy of domains may
  * let any code set properties, so the code that has set a value needs the right to whatever the JDK opens because of it.
- * The rule covers every property. Documentation/design/dvm-security.md explains how it links a file to a value.
+ * The rule covers every property. For each value that is not the operator's, this class keeps the setters, and the JDK's
+ * classes that were on the stack when it was read: its readers. A file's opener is the class of the innermost site, amendment
+ * or class initializer. The setters need the right if:
+ * - the opener is a reader, and the value is a location, which covers every spelling and included files;
+ * - there is an opener, and the value mentions the file's name or a directory above it, or is a remote URL for a socket;
+ * - there is no opener, but a reader is on the stack and the value mentions the file's name.
  */
 final class DvmNamedFiles {
 	/** Stands for a value that the gate has not seen. It counts as a location. */

@@ -207,6 +207,7 @@ static __always_inline bool nat64_shortcut_carry(struct nat64_pass *pass, struct
 /*
  * Each segment of a GRO list has kept its own headers, so each is rewritten. GRO has compared all that the admission
  * depends on. A segment cannot return to the ordinary path, because the hook has only one verdict.
+ * An ordinary GSO packet would be cheaper on a device that can send fragment lists, but dearer on the many that cannot.
  */
 static noinline NAT64_FAST_PATH void nat64_shortcut_carry_segments(struct nat64_pass *pass, struct sk_buff *skb,
 								   const struct nat64_shortcut *shortcut, u8 family)

@@ -2,6 +2,7 @@
 /*
  * The download of an MTA-STS policy by the front "outbound". On the session's socket the core has written the host's name.
  * The front writes the result, and closes. The core closes earlier to cancel. Pure.
+ * The front cannot use libcurl, which opens its own sockets and files.
  */
 #ifndef PORCUPINED_LINK_DOWNLOAD_H
 #define PORCUPINED_LINK_DOWNLOAD_H

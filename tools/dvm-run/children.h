@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The secured JVMs among the descendants of the first. They connect to a socket in the abstract namespace, whose name
- * the gate passes on in the environment (DvmChildren.java). For the event loop's thread.
+ * the gate passes on in the environment (DvmChildren.java). Such a socket needs no writable directory, leaves
+ * nothing behind, and is beyond Java's API. For the event loop's thread.
  */
 #ifndef DVM_RUN_CHILDREN_H
 #define DVM_RUN_CHILDREN_H

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Command addresses. A token is a letter, an id, the day of its making and a MAC of these, in base 32. */
+/*
+ * Command addresses. A token has 26 characters in base 32: a letter, an id (10), the day of its making (3), and 60 bits of
+ * HMAC-SHA-256 of these with the list's secret (12).
+ */
 #include <openssl/crypto.h>
 #include <openssl/hmac.h>
 #include <stdio.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* XCOLLEAGUES, the webmail's search in the address book. See Documentation/design/webmail.md. */
+/*
+ * XCOLLEAGUES LIMIT TEXT, the webmail's search in the address book. The response is one string with a line for each entry: the
+ * address, a tab and the name. A domain without an address book gives no response.
+ */
 #include <errno.h>
 
 #include "porcupined/protocol/imap/session.h"

@@ -244,7 +244,7 @@ IMAP_HANDLER(imap_idle)
 	imap_session_changed(s, out);
 }
 
-/* For the webmail only: see Documentation/design/webmail.md. */
+/* For the webmail only: the account's display name, and the addresses that it may send as, its own first. */
 IMAP_HANDLER(imap_identities)
 {
 	struct keel_buffer texts = { 0 };
