@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Command addresses. A token has 26 characters in base 32: a letter, an id (10), the day of its making (3), and 60 bits of
- * HMAC-SHA-256 of these with the list's secret (12).
+ * Command addresses. A token has 26 characters in base 32: a letter, an id (10), the day of its making (3), and 60 bits
+ * of HMAC-SHA-256 of these with the list's secret (12).
  */
 #include <openssl/crypto.h>
 #include <openssl/hmac.h>

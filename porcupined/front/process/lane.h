@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The sockets of the link. A lane carries frames from the core to one thread, which saves a wake-up for each reply; lane 0 is
- * the main thread's. To keep the order of a single socket, each frame says how many frames the main thread must have handled
- * first, and the instruction to close a session comes on the lane that carried its admission.
+ * The sockets of the link. A lane carries frames from the core to one thread, which saves a wake-up for each reply;
+ * lane 0 is the main thread's. To keep the order of a single socket, each frame says how many frames the main thread
+ * must have handled first, and the instruction to close a session comes on the lane that carried its admission.
  */
 #ifndef PORCUPINED_FRONT_PROCESS_LANE_H
 #define PORCUPINED_FRONT_PROCESS_LANE_H

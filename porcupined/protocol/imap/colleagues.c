@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * XCOLLEAGUES LIMIT TEXT, the webmail's search in the address book. The response is one string with a line for each entry: the
- * address, a tab and the name. A domain without an address book gives no response.
+ * XCOLLEAGUES LIMIT TEXT, the webmail's search in the address book. The response is one string with a line for each
+ * entry: the address, a tab and the name. A domain without an address book gives no response.
  */
 #include <errno.h>
 

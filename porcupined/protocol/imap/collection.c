@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* XCOLLECTION, for the webmail only: a line of JSON each way. See Documentation/design/collections.md. */
+/* XCOLLECTION, for the webmail only: a line of JSON each way. See admin/collection/request.h. */
 #include <errno.h>
 
 #include "porcupined/protocol/imap/session.h"

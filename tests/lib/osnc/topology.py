@@ -5,10 +5,10 @@ lone     one node that is not a member of a cluster
 three    three nodes, each with a replica of the only shard
 sharded  four nodes and four shards, so each shard has one node without a replica; the default
 
-Nodes have the default settings, except for osnc.node.DEVIATIONS and those that the test names; a node of an earlier release
-gets that release's recommended values. Shards may split and leaders change at any time, and any node may send a message, so a
-test looks them up when it needs them. An empty queue does not mean that bounces and the mail of jobs have arrived: call
-wait_queues_drained() and then wait_handed_over().
+Nodes have the default settings, except for osnc.node.DEVIATIONS and those that the test names; a node of an earlier
+release gets that release's recommended values. Shards may split and leaders change at any time, and any node may send
+a message, so a test looks them up when it needs them. An empty queue does not mean that bounces and the mail of jobs
+have arrived: call wait_queues_drained() and then wait_handed_over().
 """
 import hashlib
 import os
