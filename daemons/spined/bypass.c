@@ -43,6 +43,12 @@ static void bypass_check_entry(const struct link *link, struct bypass_pass *pass
 		keel_log(KEEL_LOG_WARNING, "the entry program was detached; packets have bypassed the extensions",
 			 "device", link->name, NULL);
 	}
+	/* A new spine device can find its predecessor's entry program. */
+	if (is_attached && link->is_unlocked && link_set_lock(link->name, true, &error)) {
+		keel_log_limited(&limit, KEEL_LOG_WARNING, "cannot lock an entry program", "device", link->name, "why",
+				 keel_buffer_text(&error), NULL);
+		return;
+	}
 	if (is_attached && !pass->renew)
 		return;
 	if (!entry_attach(link, &error)) {

@@ -376,6 +376,11 @@ static void stop(struct keel_control_call *call, json_t *request, void *arg)
 	keel_buffer_init(&error, 0);
 	if (!is_root(call))
 		return;
+	if (entry_unlock_all(&error)) {
+		keel_control_fail(call, "%s", keel_buffer_text(&error));
+		watch_settle(false, &error);
+		return;
+	}
 	restore_stop(spined);
 	watch_stop(spined);
 	ret = entry_keep(NULL, 0, &error);

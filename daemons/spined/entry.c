@@ -64,7 +64,7 @@ bool entry_is_attached(const struct link *link)
 		return false;
 	if (link->has_fallback)
 		return true;
-	/* Any holder of a link can replace its program. */
+	/* Any holder of a link that is not locked can replace its program. */
 	if (info.xdp.ifindex == link->lower)
 		return program_classify(info.prog_id) != PROGRAM_FOREIGN;
 	/* An earlier spined's pin may be out of sight, as under another mount. */
@@ -148,7 +148,9 @@ int entry_attach(const struct link *link, struct keel_buffer *error)
 			 strerror(-ret), NULL);
 		ret = entry_load_and_attach(link, XDP_FLAGS_SKB_MODE, error);
 	}
-	if (!ret || error->len != said)
+	if (!ret)
+		return link_set_lock(link->name, true, error);
+	if (error->len != said)
 		return ret;
 	keel_buffer_printf(error, "cannot attach the entry program to %s: %s", name, strerror(-ret));
 	if (ret == -EEXIST && link->xdp != XDP_ATTACHED_NONE)
@@ -157,6 +159,34 @@ int entry_attach(const struct link *link, struct keel_buffer *error)
 	else if (ret == -EBUSY || ret == -EEXIST)
 		keel_buffer_puts(error, "; another XDP program is attached");
 	return ret;
+}
+
+int entry_require(const char *device, struct keel_buffer *error)
+{
+	struct link link;
+	const int ret = link_find(device, &link, error);
+
+	if (ret)
+		return ret;
+	/* The entry program of another namespace is out of sight. */
+	if (link.elsewhere || entry_is_attached(&link))
+		return 0;
+	return entry_attach(&link, error);
+}
+
+static int entry_unlock(const struct link *link, void *error)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = { 0 };
+	const int ret = link->elsewhere ? 0 : link_set_lock(link->name, false, &why);
+
+	if (ret)
+		keel_buffer_printf(error, "cannot detach %s: %s", link->name, keel_buffer_text(&why));
+	return ret;
+}
+
+int entry_unlock_all(struct keel_buffer *error)
+{
+	return link_each(entry_unlock, error, error);
 }
 
 struct lowers {

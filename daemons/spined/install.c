@@ -8,6 +8,7 @@
 
 #include <bpf/libbpf.h>
 
+#include "daemons/spined/entry.h"
 #include "daemons/spined/explain.h"
 #include "daemons/spined/loan.h"
 #include "daemons/spined/maps.h"
@@ -413,11 +414,18 @@ static void install_answer(int ret, json_t *result, struct keel_buffer *error, v
 
 void install_run(struct keel_control_call *call, json_t *request, void *arg)
 {
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer error = { 0 };
+	const char *device = json_string_value(json_object_get(request, "device"));
 	struct spined *spined = arg;
 	const struct install_caller caller = {
 		.uid = keel_control_uid(call), .base = spined->base, .done = install_answer, .arg = call
 	};
 
+	/* A filter that no packet would reach must not be reported as installed. */
+	if (device && entry_require(device, &error)) {
+		keel_control_fail(call, "%s", keel_buffer_text(&error));
+		return;
+	}
 	install_start(spined, request, &caller);
 }
 

@@ -79,29 +79,37 @@ int link_make(const char *name, const char *lower, uint32_t limit, uint16_t port
 	return ask(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, fill_new, &wish, NULL, NULL, error);
 }
 
-struct link_cpu {
+struct link_change {
 	const char *name;
-	uint32_t cpu;
+	enum osnc_spine_link_attribute attribute;
+	uint32_t value;
 };
 
-static int link_fill_cpu(struct nl_msg *message, const void *arg)
+static int link_fill_change(struct nl_msg *message, const void *arg)
 {
-	const struct link_cpu *change = arg;
+	const struct link_change *change = arg;
 	struct nlattr *info = fill_name(message, change->name) ? NULL : nla_nest_start(message, IFLA_LINKINFO), *data;
 
 	if (!info || nla_put_string(message, IFLA_INFO_KIND, OSNC_SPINE_LINK_KIND))
 		return -ENOMEM;
 	data = nla_nest_start(message, IFLA_INFO_DATA);
-	if (!data || nla_put_u32(message, OSNC_SPINE_LINK_CPU, change->cpu) || nla_nest_end(message, data) < 0)
+	if (!data || nla_put_u32(message, (int)change->attribute, change->value) || nla_nest_end(message, data) < 0)
 		return -ENOMEM;
 	return nla_nest_end(message, info) < 0 ? -ENOMEM : 0;
 }
 
 int link_set_cpu(const char *name, uint32_t cpu, struct keel_buffer *error)
 {
-	const struct link_cpu change = { name, cpu };
+	const struct link_change change = { .name = name, .attribute = OSNC_SPINE_LINK_CPU, .value = cpu };
 
-	return ask(RTM_NEWLINK, 0, link_fill_cpu, &change, NULL, NULL, error);
+	return ask(RTM_NEWLINK, 0, link_fill_change, &change, NULL, NULL, error);
+}
+
+int link_set_lock(const char *name, bool is_locked, struct keel_buffer *error)
+{
+	const struct link_change change = { .name = name, .attribute = OSNC_SPINE_LINK_LOCK, .value = is_locked };
+
+	return ask(RTM_NEWLINK, 0, link_fill_change, &change, NULL, NULL, error);
 }
 
 int link_remove(const char *name, struct keel_buffer *error)
@@ -153,6 +161,7 @@ static int read_link(struct nl_msg *message, void *arg)
 		link.xdp = nla_get_u8(link_find_xdp(attrs, IFLA_XDP_ATTACHED));
 	link.has_idle_program = link.xdp == XDP_ATTACHED_SKB && !data[OSNC_SPINE_LINK_RUNS_GENERIC];
 	link.has_fallback = data[OSNC_SPINE_LINK_FALLBACK];
+	link.is_unlocked = data[OSNC_SPINE_LINK_LOCK] && !nla_get_u32(data[OSNC_SPINE_LINK_LOCK]);
 	link.reads_index = data[OSNC_SPINE_LINK_READS_INDEX];
 	visiting->ret = visiting->visit(&link, visiting->arg);
 	return NL_OK;

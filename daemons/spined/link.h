@@ -23,6 +23,7 @@ struct link {
 	bool has_idle_program; /* that program is in generic mode, and spine.ko does not run it */
 	bool has_fallback;     /* for that program, spine.ko stands in for a missing entry program */
 	bool reads_index;      /* that program may read ingress_ifindex */
+	bool is_unlocked;      /* see link_set_lock(); false if spine.ko has no lock */
 };
 
 struct link_lower {
@@ -37,6 +38,8 @@ struct link_lower {
 int link_make(const char *name, const char *lower, uint32_t limit, uint16_t port, struct keel_buffer *error);
 /* Dedicates a CPU to the device; repeating it pins new receive threads. */
 int link_set_cpu(const char *name, uint32_t cpu, struct keel_buffer *error);
+/* While it is locked, spine.ko keeps the entry program's link attached. */
+int link_set_lock(const char *name, bool is_locked, struct keel_buffer *error);
 int link_remove(const char *name, struct keel_buffer *error);
 /* visit: 0, or another number, which ends it and is returned. */
 int link_each(int (*visit)(const struct link *link, void *arg), void *arg, struct keel_buffer *error);

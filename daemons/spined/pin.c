@@ -184,8 +184,8 @@ int pin_init(const char *directory)
 void pin_exit(void)
 {
 	if (pin_count_missing() && pin_repair())
-		keel_log(KEEL_LOG_ERROR, "packets bypass the extensions from now on, because their pins are missing",
-			 "why", pin_failure(), NULL);
+		keel_log(KEEL_LOG_ERROR, "pins are missing; extensions lose their tail calls from now on", "why",
+			 pin_failure(), NULL);
 	for (struct pin *pin = LIST_FIRST(&pins.all), *next; pin; pin = next) {
 		next = LIST_NEXT(pin, list);
 		pin_free(pin);
@@ -222,7 +222,7 @@ int pin_repair(void)
 	ret = pin_repair_all(&pins.failure);
 	if (ret && pin_count_missing())
 		keel_log_limited(&limit, KEEL_LOG_WARNING,
-				 "pins are missing; packets will bypass the extensions if spined stops", "why",
+				 "pins are missing; extensions will lose their tail calls if spined stops", "why",
 				 pin_failure(), NULL);
 	return ret;
 }

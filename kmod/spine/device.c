@@ -13,6 +13,7 @@
 #include "kmod/spine/cpu.h"
 #include "kmod/spine/datagram.h"
 #include "kmod/spine/endpoint.h"
+#include "kmod/spine/entry.h"
 #include "kmod/spine/fallback.h"
 #include "kmod/spine/generic.h"
 #include "kmod/spine/handle.h"
@@ -106,11 +107,20 @@ static int get_lower(const struct net_device *dev)
 static int change_program(struct net_device *dev, struct netdev_bpf *change)
 {
 	struct spine_device *device = netdev_priv(dev);
+	int ret;
 
 	if (change->command != XDP_SETUP_PROG)
 		return -EINVAL;
 	spine_generic_update(device);
-	return spine_install_program(device, change->prog, change->extack);
+	/* Locked first, so that the link that the installation finds cannot be released meanwhile. */
+	if (change->prog)
+		spine_entry_update(device, true);
+	ret = spine_install_program(device, change->prog, change->extack);
+	if (ret)
+		spine_entry_update(device, dev_xdp_prog_count(dev));
+	else
+		spine_entry_update(device, change->prog);
+	return ret;
 }
 
 static netdev_features_t features_fix(struct net_device *dev, netdev_features_t features)
@@ -217,6 +227,7 @@ static const struct nla_policy policy[OSNC_SPINE_LINK_MAX + 1] = {
 	[OSNC_SPINE_LINK_YIELD] = { .type = NLA_REJECT },
 	[OSNC_SPINE_LINK_READS_INDEX] = { .type = NLA_REJECT },
 	[OSNC_SPINE_LINK_FALLBACK] = { .type = NLA_REJECT },
+	[OSNC_SPINE_LINK_LOCK] = NLA_POLICY_MAX(NLA_U32, 1),
 };
 
 static int check_lower(struct net_device *lower, struct netlink_ext_ack *extack)
@@ -355,6 +366,7 @@ static void delete_link(struct net_device *dev, struct list_head *head)
 	struct spine_device *device = netdev_priv(dev);
 
 	spine_generic_exit(device);
+	spine_entry_exit(device);
 	spine_datagram_listen(device, 0, NULL);
 	leave(device);
 	spine_cpu_stop(device);
@@ -369,6 +381,11 @@ static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlatt
 	const struct spine_set *set;
 	int ret = 0;
 
+	if (data && data[OSNC_SPINE_LINK_LOCK]) {
+		ret = spine_entry_request_lock(device, nla_get_u32(data[OSNC_SPINE_LINK_LOCK]), extack);
+		if (ret)
+			return ret;
+	}
 	if (!data || !data[OSNC_SPINE_LINK_LIMIT])
 		return spine_device_configure(device, data, extack);
 	mutex_lock(&spine_lock);
@@ -385,7 +402,7 @@ static int change_link(struct net_device *dev, struct nlattr *tb[], struct nlatt
 
 static size_t link_size(const struct net_device *dev)
 {
-	return 5 * nla_total_size(sizeof(u32)) + nla_total_size(sizeof(u16)) + 3 * nla_total_size(0);
+	return 6 * nla_total_size(sizeof(u32)) + nla_total_size(sizeof(u16)) + 3 * nla_total_size(0);
 }
 
 static int put_link(struct sk_buff *message, const struct net_device *dev)
@@ -402,6 +419,7 @@ static int put_link(struct sk_buff *message, const struct net_device *dev)
 	    nla_put_u32(message, OSNC_SPINE_LINK_COUNT, count) ||
 	    nla_put_u16(message, OSNC_SPINE_LINK_PORT, READ_ONCE(device->port)) ||
 	    nla_put_u32(message, OSNC_SPINE_LINK_STACK, spine_stack_query(device->lower)) ||
+	    nla_put_u32(message, OSNC_SPINE_LINK_LOCK, READ_ONCE(device->entry.is_requested)) ||
 	    nla_put_u32(message, OSNC_SPINE_LINK_YIELD, OSNC_SPINE_YIELD_FEATURES) ||
 	    (device->cpu >= 0 && nla_put_u32(message, OSNC_SPINE_LINK_CPU, device->cpu)))
 		return -EMSGSIZE;

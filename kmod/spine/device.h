@@ -33,6 +33,11 @@ struct spine_device {
 		u32 forbidden;           /* that owner if the policy forbids it, or U32_MAX; the poll renews it */
 		struct delayed_work poll;
 	} generic;
+	/* see entry.h; changed with RTNL held */
+	struct {
+		bool is_requested;
+		struct bpf_link *link; /* locked; NULL: none */
+	} entry;
 	/* see fallback.h; changed with RTNL held */
 	struct {
 		bool is_started;

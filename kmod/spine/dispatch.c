@@ -155,7 +155,7 @@ static const struct btf_kfunc_id_set xdp_set = {
 	.set = &xdp_kfuncs,
 };
 
-static bool program_dispatches(const struct bpf_prog *prog)
+bool spine_dispatch_is_called(const struct bpf_prog *prog)
 {
 	const s32 target = (s32)((unsigned long)spine_dispatch - (unsigned long)__bpf_call_base);
 	u32 i;
@@ -164,20 +164,6 @@ static bool program_dispatches(const struct bpf_prog *prog)
 		const struct bpf_insn *insn = &prog->insnsi[i];
 
 		if (insn->code == (BPF_JMP | BPF_CALL) && insn->src_reg == BPF_PSEUDO_KFUNC_CALL && insn->imm == target)
-			return true;
-	}
-	return false;
-}
-
-bool spine_dispatch_is_attached(const struct net_device *lower)
-{
-	int mode;
-
-	for (mode = 0; mode < __MAX_XDP_MODE; mode++) {
-		/* The kernel's private struct bpf_xdp_link begins with the link. */
-		const struct bpf_link *link = (const struct bpf_link *)lower->xdp_state[mode].link;
-
-		if (program_dispatches(link ? link->prog : lower->xdp_state[mode].prog))
 			return true;
 	}
 	return false;

@@ -12,6 +12,7 @@
 
 #include "kmod/compat/netdevice.h"
 #include "kmod/spine/dispatch.h"
+#include "kmod/spine/entry.h"
 #include "kmod/spine/xdp_link.h"
 
 /* An entry program without instructions, and without an ID, so that the kernel lists it nowhere. */
@@ -49,20 +50,13 @@ bool spine_fallback_is_running(const struct spine_device *device)
 	return rcu_access_pointer(device->lower->xdp_prog) == entry;
 }
 
-bool spine_fallback_is_missing(const struct spine_device *device)
-{
-	const struct bpf_xdp_entity *native = &device->lower->xdp_state[XDP_MODE_DRV];
-
-	return !READ_ONCE(native->link) && !READ_ONCE(native->prog) && !rcu_access_pointer(device->lower->xdp_prog);
-}
-
 void spine_fallback_start(struct spine_device *device)
 {
 	struct net_device *lower = device->lower;
 
 	if (device->fallback.is_started)
 		return;
-	if (spine_dispatch_is_attached(lower))
+	if (spine_entry_is_attached(lower))
 		return;
 	/*
 	 * The kernel would take the stand-in for a predecessor, and not enable generic XDP for a successor. It attaches

@@ -18,10 +18,7 @@ void spine_fallback_start(struct spine_device *device);
 /* Does nothing if it has not started. */
 void spine_fallback_stop(struct spine_device *device);
 
-/* In any context, as is the next. */
+/* In any context. */
 bool spine_fallback_is_running(const struct spine_device *device);
-
-/* Whether the lower device runs neither a program nor the stand-in. Without RTNL, the answer may be outdated. */
-bool spine_fallback_is_missing(const struct spine_device *device);
 
 #endif

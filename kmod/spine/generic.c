@@ -5,6 +5,7 @@
 #include <linux/rtnetlink.h>
 #include <linux/sched/user.h>
 
+#include "kmod/spine/entry.h"
 #include "kmod/spine/fallback.h"
 #include "kmod/spine/freplace.h"
 #include "kmod/spine/install.h"
@@ -189,18 +190,13 @@ void spine_generic_update(struct spine_device *device)
 {
 	struct bpf_prog *prog = rtnl_dereference(device->dev->xdp_prog);
 
+	if (!device->generic.cred)
+		return;
 	if (!prog) {
 		spine_fallback_stop(device);
 		generic_forget(device);
+		spine_entry_update(device, false);
 		return;
-	}
-	if (!device->generic.cred)
-		return;
-	/* spined cannot repair this: the kernel attaches nothing below a device that has a program. */
-	if (spine_fallback_is_missing(device)) {
-		spine_fallback_start(device);
-		netdev_notice(device->dev, "the entry program of %s was detached; extensions run in generic mode\n",
-			      device->lower->name);
 	}
 	if (program_id(prog) == device->generic.id)
 		return;
@@ -221,6 +217,7 @@ void spine_generic_attach(struct spine_device *device)
 	if (program_id(prog) == device->generic.id && spine_generic_is_running(device))
 		return;
 	generic_forget(device);
+	spine_entry_update(device, true);
 	spine_fallback_start(device);
 	generic_install(device, prog);
 	device->generic.cred = get_current_cred();
@@ -238,7 +235,7 @@ static void generic_poll(struct work_struct *work)
 	has_changed = program_id(rcu_dereference(device->dev->xdp_prog)) != READ_ONCE(device->generic.id);
 	rcu_read_unlock();
 	/* spine_generic_exit() waits for this work with RTNL held. */
-	if ((has_changed || spine_fallback_is_missing(device)) && rtnl_trylock()) {
+	if (has_changed && rtnl_trylock()) {
 		spine_generic_update(device);
 		rtnl_unlock();
 	}

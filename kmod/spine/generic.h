@@ -16,7 +16,7 @@ void spine_generic_exit(struct spine_device *device);
 /* From ndo_fix_features, which a first attachment calls in the loader's task when it disables LRO. */
 void spine_generic_attach(struct spine_device *device);
 
-/* Applies a replacement, a detachment or a loss of the entry program that the poll has not seen yet. */
+/* Applies a replacement or a detachment that the poll has not seen yet. */
 void spine_generic_update(struct spine_device *device);
 
 /* Whether the program last seen in generic mode is installed. In any context. */

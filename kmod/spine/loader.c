@@ -9,7 +9,7 @@
 #include <net/xdp_sock_drv.h>
 
 #include "kmod/compat/redirect.h"
-#include "kmod/spine/dispatch.h"
+#include "kmod/spine/entry.h"
 #include "kmod/spine/fallback.h"
 #include "kmod/spine/freplace.h"
 #include "kmod/spine/inspect.h"
@@ -206,7 +206,7 @@ static int loader_refuse(const struct spine_device *device, const char *why, int
 
 int spine_loader_prepare(const struct spine_device *device, struct bpf_prog *prog, struct netlink_ext_ack *extack)
 {
-	if (!spine_dispatch_is_attached(device->lower) && !spine_fallback_is_running(device))
+	if (!spine_entry_is_attached(device->lower) && !spine_fallback_is_running(device))
 		return loader_refuse(device, NO_ENTRY, -ENOLINK, extack);
 	/* libxdp binds the socket before it attaches its program. */
 	if (!netif_running(device->dev) && device_has_socket(device->dev))

@@ -4,6 +4,8 @@
 #include <linux/rcupdate.h>
 #include <linux/rtnetlink.h>
 
+#include "kmod/spine/dispatch.h"
+
 /* The beginning of the kernel's private struct bpf_xdp_link. */
 struct xdp_link {
 	struct bpf_link link;
@@ -12,7 +14,7 @@ struct xdp_link {
 
 /* All XDP links have the same operations. */
 static const struct bpf_link_ops *kernel_operations;
-static struct bpf_link_ops frozen_operations;
+static struct bpf_link_ops frozen_operations, locked_operations;
 
 static int frozen_detach(struct bpf_link *link)
 {
@@ -24,16 +26,45 @@ static int frozen_update(struct bpf_link *link, struct bpf_prog *new_prog, struc
 	return -EBUSY;
 }
 
-static void operations_freeze(struct bpf_link *link)
+static int locked_update(struct bpf_link *link, struct bpf_prog *new_prog, struct bpf_prog *old_prog)
+{
+	if (!spine_dispatch_is_called(new_prog))
+		return -EBUSY;
+	return kernel_operations->update_prog(link, new_prog, old_prog);
+}
+
+static void operations_replace(struct bpf_link *link, const struct bpf_link_ops *operations)
 {
 	if (!kernel_operations) {
 		kernel_operations = link->ops;
 		frozen_operations = *kernel_operations;
 		frozen_operations.detach = frozen_detach;
 		frozen_operations.update_prog = frozen_update;
+		locked_operations = frozen_operations;
+		locked_operations.update_prog = locked_update;
 	}
 	/* bpf(2) reads the table without a lock. */
-	smp_store_release(&link->ops, &frozen_operations);
+	smp_store_release(&link->ops, operations);
+}
+
+bool spine_xdp_link_lock(struct bpf_link *link)
+{
+	ASSERT_RTNL();
+	if (!atomic64_inc_not_zero(&link->refcnt))
+		return false;
+	operations_replace(link, &locked_operations);
+	return true;
+}
+
+void spine_xdp_link_unlock(struct bpf_link *link)
+{
+	WRITE_ONCE(link->ops, kernel_operations);
+	/* The release takes RTNL. Linux 6.1 defers it to a work item only in atomic context. */
+	local_bh_disable();
+	preempt_disable(); /* for PREEMPT_RT */
+	bpf_link_put(link);
+	preempt_enable();
+	local_bh_enable();
 }
 
 struct bpf_link *spine_xdp_link_freeze(struct net_device *dev)
@@ -54,20 +85,10 @@ struct bpf_link *spine_xdp_link_freeze(struct net_device *dev)
 			      slot->prog->aux->name);
 		return NULL;
 	}
-	operations_freeze(&xdp->link);
+	operations_replace(&xdp->link, &frozen_operations);
 	netdev_notice(dev, "XDP link %u cannot change until the spine device's program in generic mode is detached\n",
 		      xdp->link.id);
 	return &xdp->link;
-}
-
-/* The release takes RTNL. Linux 6.1 defers it to a work item only in atomic context. */
-static void link_put_deferred(struct bpf_link *link)
-{
-	local_bh_disable();
-	preempt_disable(); /* for PREEMPT_RT */
-	bpf_link_put(link);
-	preempt_enable();
-	local_bh_enable();
 }
 
 void spine_xdp_link_thaw(struct net_device *dev, struct bpf_link *link)
@@ -82,8 +103,7 @@ void spine_xdp_link_thaw(struct net_device *dev, struct bpf_link *link)
 		*slot = (struct bpf_xdp_entity){ .link = (struct bpf_xdp_link *)xdp };
 		xdp->dev = dev;
 	}
-	WRITE_ONCE(link->ops, kernel_operations);
-	link_put_deferred(link);
+	spine_xdp_link_unlock(link);
 }
 
 void spine_xdp_link_exit(void)

@@ -249,6 +249,6 @@ void show_status(const struct given *given, const json_t *answer, FILE *out)
 		fprintf(out, "bypasses since the start: %lld, the last on %s\n", number(answer, "bypasses"),
 			word(answer, "last_bypass"));
 	if (number(answer, "unpinned"))
-		fprintf(out, "not pinned: packets will bypass the extensions if spined stops: %s\n",
+		fprintf(out, "not pinned: extensions will lose their tail calls if spined stops: %s\n",
 			word(answer, "unpinned_why"));
 }

@@ -227,6 +227,7 @@ enum osnc_spine_link_attribute {
 	OSNC_SPINE_LINK_YIELD,        /* u32, read-only: the mask that OSNC_SPINE_YIELD() may have */
 	OSNC_SPINE_LINK_READS_INDEX,  /* flag, read-only: its XDP program may read ingress_ifindex */
 	OSNC_SPINE_LINK_FALLBACK,     /* flag, read-only: the module stands in for the entry program */
+	OSNC_SPINE_LINK_LOCK,         /* u32, ignored at creation: 1 locks the entry program's link; default 0 */
 	__OSNC_SPINE_LINK_END,
 };
 #define OSNC_SPINE_LINK_MAX (__OSNC_SPINE_LINK_END - 1)
