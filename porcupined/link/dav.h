@@ -19,7 +19,7 @@
 enum dav_op {
 	DAV_USER,
 	DAV_LIST,
-	DAV_FIND,
+	DAV_FIND, /* and then DAV_READ, if there are names */
 	DAV_CREATE,
 	DAV_REMOVE,
 	DAV_DESCRIBE,

@@ -12,7 +12,7 @@
 #include "tools/lib/keel/worker.h"
 
 #define COLLECTIONS_MAX 128u
-#define ROWS_MAX 200000u /* about 64 MiB */
+#define ROWS_MAX 200000u /* about 70 MiB */
 #define WAIT_MS 10000    /* for a table in use, after which a request reads the headers itself */
 
 struct entry {
@@ -125,6 +125,7 @@ void collection_cache_put(struct collection **collection)
 
 	if (!taken)
 		return;
+	taken->peeked = 0;
 	pthread_mutex_lock(&cache.lock);
 	LIST_REMOVE(KEEL_CONTAINER_OF(taken, struct entry, collection), link);
 	/* Polls load no table, and must not displace one. */

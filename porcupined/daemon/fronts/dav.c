@@ -103,11 +103,6 @@ static int list_run(struct operation *operation)
 	return dav_list(&operation->user, operation->request->place.kind, collection_write, operation->out);
 }
 
-static int find_run(struct operation *operation)
-{
-	return dav_find(&operation->user, &operation->request->place, collection_write, operation->out);
-}
-
 static int create_run(struct operation *operation)
 {
 	const struct dav_request *request = operation->request;
@@ -171,7 +166,7 @@ static int sync_run(struct operation *operation)
 
 static bool resource_is_selected(const struct resource *resource, const struct dav_request *request)
 {
-	if (resource->is_deletion || (request->text && strcmp(request->text, resource->uid) != 0))
+	if (resource->is_deletion)
 		return false;
 	if (!resource->start && !resource->end)
 		return true;
@@ -187,6 +182,7 @@ static int table_open(struct operation *operation)
 
 static int select_run(struct operation *operation)
 {
+	const char *uid = operation->request->text;
 	const struct collection_table *table;
 	int ret;
 
@@ -196,10 +192,14 @@ static int select_run(struct operation *operation)
 	if (ret)
 		return ret;
 	table = &operation->opened.collection->table;
-	for (size_t i = 0; !ret && i < table->n; i++)
-		if (resource_is_selected(&table->rows[i]->resource, operation->request) &&
-		    collection_table_counts(table, i))
-			ret = resource_write(&table->rows[i]->resource, operation->out);
+	for (size_t i = collection_table_seek_uid(table, uid ?: ""); !ret && i < table->n; i++) {
+		const struct collection_row *row = uid ? table->by_uid[i] : table->rows[i];
+
+		if (uid && strcmp(uid, row->resource.uid) != 0)
+			break;
+		if (resource_is_selected(&row->resource, operation->request) && collection_row_counts(table, row))
+			ret = resource_write(&row->resource, operation->out);
+	}
 	return ret;
 }
 
@@ -260,6 +260,13 @@ static int read_run(struct operation *operation)
 		at += strlen(names + at) + 1;
 	}
 	return ret;
+}
+
+static int find_run(struct operation *operation)
+{
+	const int ret = dav_find(&operation->user, &operation->request->place, collection_write, operation->out);
+
+	return ret || !operation->request->len ? ret : read_run(operation);
 }
 
 static int change_run(struct operation *operation)

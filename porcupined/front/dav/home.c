@@ -140,6 +140,22 @@ int dav_home_find(struct dav_home *home, const struct dav_place *place, struct d
 	return codec_finish(&reader);
 }
 
+int dav_home_find_item(struct dav_home *home, const struct dav_place *place, const char *name,
+		       struct dav_collection *collection, struct dav_item *item)
+{
+	const struct dav_request request = {
+		.op = DAV_FIND, .place = *place, .data = (const uint8_t *)name, .len = strlen(name) + 1
+	};
+	struct codec reader;
+	const int ret = reply_ask(home, request, &reader);
+
+	if (ret)
+		return ret;
+	link_code_dav_collection(&reader, collection);
+	link_code_dav_item(&reader, item);
+	return codec_finish(&reader);
+}
+
 int dav_home_create(struct dav_home *home, const struct dav_place *place, const void *description, size_t len)
 {
 	const struct dav_request request = { .op = DAV_CREATE, .place = *place, .data = description, .len = len };

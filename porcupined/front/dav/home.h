@@ -27,6 +27,9 @@ int dav_home_user(struct dav_home *home, const char **name, const char **person)
 /* The user's own collections of a kind, the default first; then the organisation's and the shared ones. */
 int dav_home_list(struct dav_home *home, enum dav_kind kind, struct dav_collection **collections, size_t *n);
 int dav_home_find(struct dav_home *home, const struct dav_place *place, struct dav_collection *out);
+/* The same and dav_home_get() in one call. */
+int dav_home_find_item(struct dav_home *home, const struct dav_place *place, const char *name,
+		       struct dav_collection *collection, struct dav_item *item);
 /* Errors: -EEXIST, -EMLINK. */
 int dav_home_create(struct dav_home *home, const struct dav_place *place, const void *description, size_t len);
 /* Keeps the resources for undelete. A default collection cannot be removed. */

@@ -129,15 +129,14 @@ static int conditions_check(struct dav_exchange *exchange, const struct resource
 /* Reads a resource that the user is about to change. A writer sees only the time of a private event, and would lose the rest. */
 static int state_read(struct dav_exchange *exchange, const struct dav_target *target, struct resource_state *out)
 {
-	int ret = dav_home_find(&exchange->home, &target->place, &out->collection);
+	const int ret = dav_home_find_item(&exchange->home, &target->place, target->name, &out->collection, &out->item);
 
 	if (ret)
 		return ret;
 	if (out->collection.access < DAV_ACCESS_WRITE)
 		return -EACCES;
-	ret = dav_home_get(&exchange->home, &target->place, target->name, &out->item);
-	if (ret || !item_is_hidden(&out->collection, &out->item))
-		return ret;
+	if (!item_is_hidden(&out->collection, &out->item))
+		return 0;
 	dav_refuse(exchange, STATUS_FORBIDDEN, XML_DAV "need-privileges", "Only its owner can change a private event.");
 	return RESPONDED;
 }
@@ -215,11 +214,8 @@ void dav_get(struct dav_exchange *exchange)
 	struct resource_state state;
 	const uint8_t *data;
 	size_t len;
-	int ret;
+	int ret = dav_home_find_item(&exchange->home, &target->place, target->name, &state.collection, &state.item);
 
-	if (!dav_collection_find(exchange, &state.collection))
-		return;
-	ret = dav_home_get(&exchange->home, &target->place, target->name, &state.item);
 	if (!ret && (!state.item.version || state.item.is_damaged))
 		ret = state.item.is_damaged ? -EBADMSG : -ENOENT;
 	if (!ret)

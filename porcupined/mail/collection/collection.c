@@ -120,6 +120,7 @@ int collection_peek(struct collection *collection, char token[COLLECTION_TOKEN_S
 
 	if (ret)
 		return ret;
+	collection->peeked = present.stamp;
 	if (collection->journal.n)
 		present.state = collection->journal.states[0];
 	collection_token_format(&present, token);
@@ -225,27 +226,41 @@ static int table_follow(struct collection *collection, uint64_t stamp)
 	return -EAGAIN;
 }
 
+/* In a cluster, each reading of the head is a round trip to the shard's leader. */
+static int head_take(struct collection *collection, uint64_t *stamp)
+{
+	*stamp = collection->peeked;
+	collection->peeked = 0;
+	return *stamp ? 0 : head_read(collection, stamp);
+}
+
 int collection_refresh(struct collection *collection)
 {
 	uint64_t stamp;
-	const int ret = head_read(collection, &stamp);
+	const int ret = head_take(collection, &stamp);
 
 	return ret ? ret : table_follow(collection, stamp);
 }
 
 /* ---- changes since a token ---- */
 
+static int resources_visit(const struct collection_table *table, const struct collection_sync *sync)
+{
+	int ret = 0;
+
+	for (size_t i = 0; !ret && i < table->n; i++)
+		if (!table->rows[i]->resource.is_deletion && collection_table_counts(table, i))
+			ret = sync->visit(&table->rows[i]->resource, sync->arg);
+	return ret;
+}
+
 static int changes_visit(const struct collection_table *table, const struct collection_sync *sync, uint64_t since)
 {
 	int ret = 0;
 
-	for (size_t i = 0; !ret && i < table->n; i++) {
-		const struct resource *resource = &table->rows[i]->resource;
-		const bool is_wanted = sync->is_full ? !resource->is_deletion : resource->version > since;
-
-		if (is_wanted && collection_table_counts(table, i))
-			ret = sync->visit(resource, sync->arg);
-	}
+	for (size_t i = collection_table_seek_after(table, since); !ret && i < table->n; i++)
+		if (collection_row_counts(table, table->by_version[i]))
+			ret = sync->visit(&table->by_version[i]->resource, sync->arg);
 	return ret;
 }
 
@@ -255,7 +270,7 @@ int collection_sync(struct collection *collection, struct collection_sync *sync)
 	struct collection_token known = { 0 };
 	const bool has_token = collection_token_parse(sync->token, &known);
 	uint64_t stamp;
-	int ret = head_read(collection, &stamp);
+	int ret = head_take(collection, &stamp);
 
 	if (ret)
 		return ret;
@@ -270,5 +285,5 @@ int collection_sync(struct collection *collection, struct collection_sync *sync)
 	sync->is_full = !has_token || !collection_journal_leads(&collection->journal, known.state, table->state);
 	collection_token_format(&(struct collection_token){ .state = table->state, .stamp = collection->stamp },
 				sync->next);
-	return changes_visit(table, sync, known.state.top);
+	return sync->is_full ? resources_visit(table, sync) : changes_visit(table, sync, known.state.top);
 }

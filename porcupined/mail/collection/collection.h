@@ -27,6 +27,7 @@ struct collection {
 	uint64_t journal_lsn;
 	uint64_t messages;
 	uint32_t uidnext;
+	uint64_t peeked; /* the stamp of a peek that no call has used yet, or 0 */
 
 	/* Of the table. */
 	uint64_t stamp; /* as in struct collection_token; 0 unless the table is whole */
@@ -41,7 +42,10 @@ void collection_exit(struct collection *collection);
 /* Whether all nodes know collections. The other calls require that. */
 bool collections_are_available(struct mail *mail);
 
-/* Sets collection->mailbox, and the token of the present state. Loads no table. Returns 0 or -errno. */
+/*
+ * Sets collection->mailbox, and the token of the present state. Loads no table. The next call starts from that state,
+ * so zero 'peeked' at the end of a request. Returns 0 or -errno.
+ */
 int collection_peek(struct collection *collection, char token[COLLECTION_TOKEN_SIZE]);
 /* Brings the table up to date. Returns 0 or -errno. */
 int collection_refresh(struct collection *collection);
@@ -57,7 +61,10 @@ struct collection_sync {
 	char next[COLLECTION_TOKEN_SIZE];
 };
 
-/* Visits the resources and deletions since the token. Without a change, it needs no table. Returns 0 or -errno. */
+/*
+ * Visits the resources and deletions since the token, oldest first, or else all resources by name. Without a change, it
+ * needs no table. Returns 0 or -errno.
+ */
 int collection_sync(struct collection *collection, struct collection_sync *sync);
 
 struct collection_limits {

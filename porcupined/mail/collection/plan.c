@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "porcupined/mail/collection/plan.h"
 
-#include <stdlib.h>
-
 #define SWEEP_MAX 1000u     /* messages that one transaction expunges in passing */
 #define HEADER_BYTES_MIN 40 /* about a header without its name and UID */
 
@@ -28,57 +26,22 @@ static bool condition_holds(const struct collection_change *change, const struct
 	}
 }
 
-/* The resources that have the UIDs of a batch. One pass over the table finds them all. */
-struct holders {
-	size_t n;
-	struct holder {
-		const char *uid;
-		const struct collection_row *row; /* NULL if the UID is free */
-	} by_uid[COLLECTION_BATCH_MAX];
-};
-
-static int holder_compare(const void *a, const void *b)
-{
-	return strcmp(((const struct holder *)a)->uid, ((const struct holder *)b)->uid);
-}
-
-static struct holder *holder_find(struct holders *holders, const char *uid)
-{
-	return bsearch(&(struct holder){ .uid = uid }, holders->by_uid, holders->n, sizeof(struct holder),
-		       holder_compare);
-}
-
-static void holders_init(struct holders *holders, const struct collection_table *table,
-			 const struct collection_change *changes, size_t n)
-{
-	struct holder *all = holders->by_uid;
-
-	for (size_t i = 0; i < n; i++)
-		all[i] = (struct holder){ .uid = changes[i].resource.uid };
-	qsort(all, n, sizeof(*all), holder_compare);
-	holders->n = 0;
-	for (size_t i = 0; i < n; i++)
-		if (*all[i].uid && (!holders->n || holder_compare(&all[holders->n - 1], &all[i])))
-			all[holders->n++] = all[i];
-	for (size_t i = 0; holders->n && i < table->n; i++) {
-		const struct resource *resource = &table->rows[i]->resource;
-		struct holder *holder = holder_find(holders, resource->uid);
-
-		if (holder && !resource->is_deletion && collection_table_counts(table, i))
-			holder->row = table->rows[i];
-	}
-}
-
 /* An undelete can give two resources one UID. Both can still be edited. */
-static const struct collection_row *rival_find(const struct collection_table *table, struct holders *holders,
-					       const struct resource *resource)
+static const struct collection_row *rival_find(const struct collection_table *table, const struct resource *resource)
 {
 	const struct collection_row *current = collection_table_find(table, resource->name);
-	const struct holder *holder = holder_find(holders, resource->uid);
 
-	if (!holder || (current && !strcmp(current->resource.uid, resource->uid)))
+	if (!*resource->uid || (current && !strcmp(current->resource.uid, resource->uid)))
 		return NULL;
-	return holder->row;
+	for (size_t i = collection_table_seek_uid(table, resource->uid); i < table->n; i++) {
+		const struct collection_row *row = table->by_uid[i];
+
+		if (strcmp(row->resource.uid, resource->uid) != 0)
+			break;
+		if (!row->resource.is_deletion && collection_row_counts(table, row))
+			return row;
+	}
+	return NULL;
 }
 
 /* current may be NULL. Headers count only for a new resource, so that a full account can always shrink one. */
@@ -160,14 +123,17 @@ static bool plan_touches(const struct collection_plan *plan, const struct collec
 	return false;
 }
 
-/* The deletion of an imported resource stays, since the import may be repeated from an old backup at any time. */
-static bool deletion_is_over(const struct collection_plan *plan, const struct resource *resource)
+static bool deletion_is_over(const struct collection_plan *plan, uint64_t version)
 {
-	if (!resource->is_deletion || resource->is_imported)
-		return false;
 	if (plan->table->n - plan->table->resources > COLLECTION_RESOURCES_MAX)
 		return true;
-	return resource->version + COLLECTION_DELETION_US < plan->now_us;
+	return version < plan->now_us && plan->now_us - version > COLLECTION_DELETION_US;
+}
+
+/* The deletion of an imported resource stays, since the import may be repeated from an old backup at any time. */
+static bool row_is_over(const struct collection_plan *plan, const struct resource *resource)
+{
+	return resource->is_deletion && !resource->is_imported && deletion_is_over(plan, resource->version);
 }
 
 /* Expunges old deletions, and the replaced versions that a restore has brought back. */
@@ -177,7 +143,7 @@ static void plan_sweep(struct collection_plan *plan, const struct collection_cha
 		const struct collection_row *row = plan->table->rows[i];
 		const bool counts = collection_table_counts(plan->table, i);
 
-		if (counts && !deletion_is_over(plan, &row->resource))
+		if (counts && !row_is_over(plan, &row->resource))
 			continue;
 		if (plan_touches(plan, changes, row->resource.name, ""))
 			continue;
@@ -191,14 +157,12 @@ static void plan_sweep(struct collection_plan *plan, const struct collection_cha
 int collection_plan_decide(struct collection_plan *plan, struct collection_change *changes, size_t n)
 {
 	const size_t end = n < COLLECTION_BATCH_MAX ? n : COLLECTION_BATCH_MAX;
-	struct holders holders;
 
-	holders_init(&holders, plan->table, changes, end);
 	plan->state = plan->table->state;
 	plan->resources = plan->table->resources;
 	while (plan->decided < end && plan->bytes < COLLECTION_BATCH_BYTES) {
 		struct collection_change *change = &changes[plan->decided];
-		const struct collection_row *rival = rival_find(plan->table, &holders, &change->resource);
+		const struct collection_row *rival = rival_find(plan->table, &change->resource);
 
 		if (plan_touches(plan, changes, change->resource.name, change->resource.uid))
 			break;
@@ -209,7 +173,8 @@ int collection_plan_decide(struct collection_plan *plan, struct collection_chang
 			change_accept(plan, change);
 		plan->decided++;
 	}
-	if (plan->accepted && plan->table->n > plan->table->resources)
+	if (plan->accepted &&
+	    (plan->table->n > plan->table->names || deletion_is_over(plan, plan->table->first_deletion)))
 		plan_sweep(plan, changes);
 	return plan->expunges.failed;
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "tools/lib/keel/assert.h"
 #include "tools/lib/keel/cleanup.h"
 
 /* FNV-1a. Its last byte would barely reach the high bits, so SplitMix64's finalizer follows. */
@@ -59,6 +60,42 @@ static int row_compare(const void *one, const void *other)
 	return (a->version < b->version) - (a->version > b->version);
 }
 
+static int uid_compare(const void *one, const void *other)
+{
+	const struct collection_row *a = *(struct collection_row *const *)one;
+	const struct collection_row *b = *(struct collection_row *const *)other;
+
+	return strcmp(a->resource.uid, b->resource.uid) ?: row_compare(one, other);
+}
+
+static int version_compare(const void *one, const void *other)
+{
+	const uint64_t a = (*(struct collection_row *const *)one)->resource.version;
+	const uint64_t b = (*(struct collection_row *const *)other)->resource.version;
+
+	return a != b ? (a > b) - (a < b) : row_compare(one, other);
+}
+
+/* X(member of the table, its order) */
+#define ORDERS(X) X(rows, row_compare) X(by_uid, uid_compare) X(by_version, version_compare)
+
+/* Returns the index of the first row that is not before the key. */
+static size_t order_seek(struct collection_row *const *rows, size_t n, const struct collection_row *key,
+			 comparison_fn_t compare)
+{
+	size_t low = 0;
+
+	while (low < n) {
+		const size_t middle = low + (n - low) / 2;
+
+		if (compare((const void *)&rows[middle], (const void *)&key) < 0)
+			low = middle + 1;
+		else
+			n = middle;
+	}
+	return low;
+}
+
 static struct collection_row **rows_new(size_t n)
 {
 	return (struct collection_row **)calloc(n + 1, sizeof(struct collection_row *));
@@ -77,36 +114,51 @@ static struct collection_row *row_seek(const struct collection_table *table, con
 	return table->arrived[(*at)++];
 }
 
-/* Fills next->rows from the remaining old rows and the fresh ones. Frees the other old rows. */
-static void rows_merge(struct collection_table *next, const struct collection_table *old, struct collection_row **fresh,
-		       size_t n_fresh)
+/* Fills next from the remaining old rows and the fresh ones. */
+static void order_merge(struct collection_row **next, struct collection_row *const *old, size_t n_old,
+			struct collection_row **fresh, size_t n_fresh, comparison_fn_t compare)
 {
-	size_t n = 0, k = 0;
+	size_t k = 0;
 
-	qsort((void *)fresh, n_fresh, sizeof(struct collection_row *), row_compare);
-	for (size_t i = 0; i < old->n; i++) {
-		if (old->rows[i]->is_gone) {
-			free(old->rows[i]);
+	qsort((void *)fresh, n_fresh, sizeof(struct collection_row *), compare);
+	for (size_t i = 0; i < n_old; i++) {
+		if (old[i]->is_gone)
 			continue;
-		}
-		while (k < n_fresh && row_compare((void *)&fresh[k], (void *)&old->rows[i]) < 0)
-			next->rows[n++] = fresh[k++];
-		next->rows[n++] = old->rows[i];
+		while (k < n_fresh && compare((void *)&fresh[k], (const void *)&old[i]) < 0)
+			*next++ = fresh[k++];
+		*next++ = old[i];
 	}
 	while (k < n_fresh)
-		next->rows[n++] = fresh[k++];
+		*next++ = fresh[k++];
+}
+
+static void arrays_free(struct collection_table *table)
+{
+	free((void *)table->arrived);
+	free((void *)table->rows);
+	free((void *)table->by_uid);
+	free((void *)table->by_version);
+}
+
+static void row_note(struct collection_table *table, const struct resource *resource)
+{
+	if (resource->version > table->state.top)
+		table->state.top = resource->version;
+	if (resource->is_deletion && !resource->is_imported && resource->version < table->first_deletion)
+		table->first_deletion = resource->version;
 }
 
 static void table_sum(struct collection_table *table)
 {
+	table->first_deletion = UINT64_MAX;
 	for (size_t i = 0; i < table->n; i++) {
 		const struct resource *resource = &table->rows[i]->resource;
 
-		if (resource->version > table->state.top)
-			table->state.top = resource->version;
-		if (resource->is_deletion || !collection_table_counts(table, i))
+		row_note(table, resource);
+		if (!collection_table_counts(table, i))
 			continue;
-		table->resources++;
+		table->names++;
+		table->resources += !resource->is_deletion;
 		table->state.digest += collection_digest(resource);
 	}
 }
@@ -114,12 +166,14 @@ static void table_sum(struct collection_table *table)
 int collection_table_update(struct collection_table *table, const struct store_message *messages, size_t n,
 			    collection_row_loader *load, void *arg)
 {
-	struct collection_table next = { .arrived = rows_new(n), .rows = rows_new(n) };
+	struct collection_table next = {
+		.arrived = rows_new(n), .rows = rows_new(n), .by_uid = rows_new(n), .by_version = rows_new(n)
+	};
 	struct collection_row **fresh = rows_new(n);
 	size_t at = 0, n_fresh = 0;
 	int ret = 0;
 
-	if (!next.arrived || !next.rows || !fresh) {
+	if (!next.arrived || !next.rows || !next.by_uid || !next.by_version || !fresh) {
 		free((void *)fresh);
 		collection_table_exit(&next);
 		collection_table_exit(table);
@@ -140,10 +194,14 @@ int collection_table_update(struct collection_table *table, const struct store_m
 		row->message = messages[i];
 		next.arrived[next.n++] = row;
 	}
-	rows_merge(&next, table, fresh, n_fresh);
+#define X(order, compare) order_merge(next.order, table->order, table->n, fresh, n_fresh, compare);
+	ORDERS(X)
+#undef X
 	free((void *)fresh);
-	free((void *)table->rows);
-	free((void *)table->arrived);
+	for (size_t i = 0; i < table->n; i++)
+		if (table->rows[i]->is_gone)
+			free(table->rows[i]);
+	arrays_free(table);
 	if (ret)
 		collection_table_exit(&next);
 	table_sum(&next);
@@ -161,15 +219,21 @@ static bool rows_grow(struct collection_row ***rows, size_t n)
 	return larger;
 }
 
-static void arrival_remove(struct collection_table *table, const struct collection_row *row)
+/* Searches from 'at' on, since a restore can bring rows that compare as equal. */
+static void order_remove(struct collection_row **rows, size_t n, size_t at, const struct collection_row *row)
 {
-	size_t at = table->n - 1;
+	while (at < n && rows[at] != row)
+		at++;
+	keel_assert(at < n);
+	memmove((void *)(rows + at), (void *)(rows + at + 1), (n - at - 1) * sizeof(struct collection_row *));
+}
 
-	while (table->arrived[at] != row)
-		at--;
-	table->n--;
-	memmove((void *)(table->arrived + at), (void *)(table->arrived + at + 1),
-		(table->n - at) * sizeof(struct collection_row *));
+static void order_insert(struct collection_row **rows, size_t n, struct collection_row *row, comparison_fn_t compare)
+{
+	const size_t at = order_seek(rows, n, row, compare);
+
+	memmove((void *)(rows + at + 1), (void *)(rows + at), (n - at) * sizeof(struct collection_row *));
+	rows[at] = row;
 }
 
 int collection_table_replace(struct collection_table *table, struct collection_row *row)
@@ -177,9 +241,9 @@ int collection_table_replace(struct collection_table *table, struct collection_r
 	const struct collection_row *current = collection_table_find(table, row->resource.name);
 	size_t count;
 	const size_t first = collection_table_locate(table, row->resource.name, &count);
-	const size_t after = table->n - first - count;
 
-	if (!rows_grow(&table->rows, table->n) || !rows_grow(&table->arrived, table->n)) {
+	if (!rows_grow(&table->arrived, table->n) || !rows_grow(&table->rows, table->n) ||
+	    !rows_grow(&table->by_uid, table->n) || !rows_grow(&table->by_version, table->n)) {
 		free(row);
 		return -ENOMEM;
 	}
@@ -187,17 +251,22 @@ int collection_table_replace(struct collection_table *table, struct collection_r
 		table->state.digest -= collection_digest(&current->resource);
 		table->resources--;
 	}
-	for (size_t i = first; i < first + count; i++) {
-		arrival_remove(table, table->rows[i]);
-		free(table->rows[i]);
+	table->names += !count;
+	for (; count; count--, table->n--) {
+		KEEL_AUTO_FREE struct collection_row *old = table->rows[first];
+
+		order_remove(table->arrived, table->n, 0, old);
+#define X(order, compare) order_remove(table->order, table->n, order_seek(table->order, table->n, old, compare), old);
+		ORDERS(X)
+#undef X
 	}
-	memmove((void *)(table->rows + first + 1), (void *)(table->rows + first + count),
-		after * sizeof(struct collection_row *));
-	table->rows[first] = table->arrived[table->n++] = row;
+#define X(order, compare) order_insert(table->order, table->n, row, compare);
+	ORDERS(X)
+#undef X
+	table->arrived[table->n++] = row;
 	table->state.digest += collection_digest(&row->resource);
 	table->resources += !row->resource.is_deletion;
-	if (row->resource.version > table->state.top)
-		table->state.top = row->resource.version;
+	row_note(table, &row->resource);
 	return 0;
 }
 
@@ -205,29 +274,49 @@ void collection_table_exit(struct collection_table *table)
 {
 	for (size_t i = 0; i < table->n; i++)
 		free(table->rows[i]);
-	free((void *)table->rows);
-	free((void *)table->arrived);
+	arrays_free(table);
 	*table = (struct collection_table){ 0 };
 }
 
 /* ---- look-ups ---- */
 
+/* It is before all rows of that name. */
+static struct collection_row key_make(const char *name, const char *uid)
+{
+	return (struct collection_row){ .resource = { .name = name, .uid = uid, .version = UINT64_MAX } };
+}
+
 size_t collection_table_locate(const struct collection_table *table, const char *name, size_t *count)
 {
-	size_t low = 0, high = table->n;
+	const struct collection_row key = key_make(name, "");
+	const size_t first = order_seek(table->rows, table->n, &key, row_compare);
 
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
+	*count = 0;
+	while (first + *count < table->n && !strcmp(table->rows[first + *count]->resource.name, name))
+		++*count;
+	return first;
+}
 
-		if (strcmp(table->rows[middle]->resource.name, name) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	while (high < table->n && !strcmp(table->rows[high]->resource.name, name))
-		high++;
-	*count = high - low;
-	return low;
+size_t collection_table_seek_uid(const struct collection_table *table, const char *uid)
+{
+	const struct collection_row key = key_make("", uid);
+
+	return order_seek(table->by_uid, table->n, &key, uid_compare);
+}
+
+size_t collection_table_seek_after(const struct collection_table *table, uint64_t version)
+{
+	const struct collection_row key = { .resource = { .name = "", .version = version + 1 } };
+
+	return key.resource.version ? order_seek(table->by_version, table->n, &key, version_compare) : table->n;
+}
+
+bool collection_row_counts(const struct collection_table *table, const struct collection_row *row)
+{
+	size_t count;
+
+	return table->names == table->n ||
+	       table->rows[collection_table_locate(table, row->resource.name, &count)] == row;
 }
 
 bool collection_table_counts(const struct collection_table *table, size_t index)

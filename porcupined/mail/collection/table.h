@@ -27,8 +27,11 @@ struct collection_table {
 	 * expunges all versions, so one that exists beside it was undeleted or restored.
 	 */
 	struct collection_row **rows;
+	struct collection_row **by_uid, **by_version; /* the same rows; equal ones are in the order of 'rows' */
 	size_t n;
-	size_t resources; /* the names that have data */
+	size_t names;
+	size_t resources;        /* the names that have data */
+	uint64_t first_deletion; /* no deletion has a lower version, other than those of imported resources */
 	struct collection_state state;
 };
 
@@ -64,5 +67,11 @@ size_t collection_table_locate(const struct collection_table *table, const char 
 bool collection_table_counts(const struct collection_table *table, size_t index);
 /* Returns the current version of a resource, or NULL. */
 const struct collection_row *collection_table_find(const struct collection_table *table, const char *name);
+/* Returns the index in by_uid of the first row with that UID, or with a later one. */
+size_t collection_table_seek_uid(const struct collection_table *table, const char *uid);
+/* Returns the index in by_version of the first row with a higher version. */
+size_t collection_table_seek_after(const struct collection_table *table, uint64_t version);
+/* As collection_table_counts(), for a row of any order. */
+bool collection_row_counts(const struct collection_table *table, const struct collection_row *row);
 
 #endif

@@ -128,6 +128,64 @@ START_TEST(a_restored_version_loses_and_is_swept)
 }
 END_TEST
 
+static void orders_compare(const struct collection_table *stepped)
+{
+	ck_assert(stepped->n == table.n && stepped->names == table.names && stepped->resources == table.resources);
+	ck_assert(collection_state_equals(stepped->state, table.state));
+	ck_assert_uint_le(stepped->first_deletion, table.first_deletion);
+	for (size_t i = 0; i < table.n; i++) {
+		ck_assert_uint_eq(stepped->arrived[i]->message.lsn, table.arrived[i]->message.lsn);
+		ck_assert_uint_eq(stepped->rows[i]->resource.version, table.rows[i]->resource.version);
+		ck_assert_uint_eq(stepped->by_uid[i]->resource.version, table.by_uid[i]->resource.version);
+		ck_assert_uint_eq(stepped->by_version[i]->resource.version, table.by_version[i]->resource.version);
+	}
+}
+
+static void searches_compare(const char *uid, uint64_t version)
+{
+	size_t before = 0, older = 0;
+
+	for (size_t i = 0; i < table.n; i++) {
+		before += strcmp(table.rows[i]->resource.uid, uid) < 0;
+		older += table.rows[i]->resource.version <= version;
+		ck_assert(collection_row_counts(&table, table.rows[i]) == collection_table_counts(&table, i));
+	}
+	ck_assert_uint_eq(collection_table_seek_uid(&table, uid), before);
+	ck_assert_uint_eq(collection_table_seek_after(&table, version), older);
+}
+
+START_TEST(steps_and_listings_give_the_same_table)
+{
+	static const char *const words[] = { "a", "b", "c", "d", "e", "f", "g" };
+	struct collection_table stepped = { 0 };
+
+	for (unsigned i = 1; i < MESSAGES_MAX; i++) {
+		const uint64_t chance = collection_hash(i, "", 0);
+		const struct resource resource = { .name = words[chance % 7],
+						   .uid = words[chance / 7 % 5],
+						   .version = i,
+						   .is_deletion = chance / 35 % 4 == 0 };
+		struct collection_row *row = NULL;
+		size_t count;
+		const size_t first = collection_table_locate(&table, resource.name, &count);
+
+		if (i > 1 && chance / 140 % 4 == 0) {
+			message_add(stored[chance / 560 % n_stored]); /* as by a restore */
+			ck_assert_int_eq(collection_table_update(&stepped, messages, n_messages, row_load, NULL), 0);
+		} else {
+			for (size_t k = first; k < first + count; k++)
+				message_expunge(&table.rows[k]->message);
+			message_add(resource);
+			ck_assert_int_eq(row_load(&messages[n_messages - 1], &row, NULL), 0);
+			ck_assert_int_eq(collection_table_replace(&stepped, row), 0);
+		}
+		orders_compare(&stepped);
+		searches_compare(resource.uid, chance % i);
+	}
+	collection_table_exit(&stepped);
+}
+END_TEST
+
 START_TEST(stored_form_is_fixed)
 {
 	static const char text[] = "Name: a: b\r\nVersion: 7\r\nUID:  u\r\nStart: -1\r\nEnd: 2\r\nDeleted: yes\r\n"
@@ -155,6 +213,7 @@ int main(void)
 	tcase_add_test(tc, an_import_never_undoes_a_deletion);
 	tcase_add_test(tc, versions_rise_while_the_clock_falls);
 	tcase_add_test(tc, a_restored_version_loses_and_is_swept);
+	tcase_add_test(tc, steps_and_listings_give_the_same_table);
 	tcase_add_test(tc, stored_form_is_fixed);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
