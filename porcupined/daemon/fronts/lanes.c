@@ -193,10 +193,12 @@ int front_lanes_open(struct front *front)
 	uint32_t count = 1;
 	int ret = 0;
 
-	if (fronts->kind <= LINK_ACCESS) {
+	if (fronts->kind <= LINK_ACCESS)
 		front->loop_count = fronts->loop_count;
+	else if (fronts->kind == LINK_DAV || fronts->kind == LINK_WEB)
+		front->loop_count = 1;
+	if (front->loop_count)
 		count += front->loop_count + MIN(front->loop_count + 1, WORKER_LANES_MAX);
-	}
 	front->lanes = calloc(count, sizeof(*front->lanes));
 	if (!front->lanes)
 		return -ENOMEM;

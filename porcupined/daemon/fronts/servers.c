@@ -108,6 +108,8 @@ void front_servers_pass(struct fronts *fronts)
 	struct descriptors next;
 
 	while (fronts->pid && waiting_take(fronts, &next)) {
+		const struct link_header header = { .kind = orders[next.protocol],
+						    .lane = front_lane_choose(fronts->front) };
 		struct keel_buffer payload = { 0 };
 
 		keel_buffer_le64(&payload, next.number);
@@ -115,7 +117,7 @@ void front_servers_pass(struct fronts *fronts)
 			ticket_append(&payload, fronts->front, &next.client);
 		if (next.server >= 0)
 			front_send(fronts->front, LINK_SERVER, &(struct keel_buffer){ 0 }, next.server);
-		front_send(fronts->front, orders[next.protocol], &payload, next.session);
+		front_frame_send(fronts->front, header, &payload, next.session);
 	}
 }
 
