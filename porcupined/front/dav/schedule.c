@@ -86,7 +86,40 @@ static enum itip_basis basis_read(const struct dav_exchange *exchange)
 	return dav_header(exchange, "If-Schedule-Tag-Match") ? ITIP_BASIS_TAG : ITIP_BASIS_UNKNOWN;
 }
 
-/* Finds the event in another of the user's own calendars. */
+static int destination_check(struct dav_exchange *exchange, const struct dav_collection *calendar, const char *uid,
+			     struct dav_found *out)
+{
+	KEEL_CLEANUP(dav_schedule_exit) struct dav_schedule colleague = {};
+	struct dav_found found = {};
+	int ret = dav_schedule_init(&colleague, exchange);
+
+	if (!ret)
+		ret = calendar_search(&exchange->home, calendar, uid, &found);
+	if (ret || !found.item.version)
+		return ret;
+	colleague.place = calendar->place;
+	colleague.itip.address = calendar->owner_address;
+	/* A version is the time of its change, in microseconds. */
+	ret = itip_is_destination(&colleague.itip, (struct message_text){ found.item.data, found.item.len },
+				  (int64_t)(found.item.version / 1000000));
+	if (ret > 0)
+		*out = found;
+	return ret < 0 ? ret : 0;
+}
+
+static int destination_find(struct dav_exchange *exchange, const char *uid, struct dav_found *out)
+{
+	struct dav_collection *calendars;
+	size_t n = 0;
+	int ret = dav_home_list(&exchange->home, DAV_CALENDAR, &calendars, &n);
+
+	for (size_t i = 0; !ret && i < n && !out->item.version; i++)
+		if (calendars[i].access == DAV_ACCESS_WRITE)
+			ret = destination_check(exchange, &calendars[i], uid, out);
+	return ret;
+}
+
+/* Finds the event in another of the user's own calendars, or else where the user has moved it. */
 static int twin_find(struct dav_exchange *exchange, const struct dav_collection *collection,
 		     const struct dav_item *item, const struct collection_change *change, struct dav_found *out)
 {
@@ -99,7 +132,10 @@ static int twin_find(struct dav_exchange *exchange, const struct dav_collection 
 	ret = content_check(CONTENT_CALENDAR, item->data, item->len, &facts, &why);
 	if (ret)
 		return ret < 0 ? ret : 0;
-	return dav_schedule_find(exchange, facts.uid, DAV_ACCESS_OWNER, &collection->place, out);
+	ret = dav_schedule_find(exchange, facts.uid, DAV_ACCESS_OWNER, &collection->place, out);
+	if (ret || out->item.version || collection->access != DAV_ACCESS_OWNER)
+		return ret;
+	return destination_find(exchange, facts.uid, out);
 }
 
 static int decision_make(struct dav_schedule *schedule, const struct itip_change *request,

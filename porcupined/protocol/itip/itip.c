@@ -9,6 +9,7 @@
 
 #define ADDRESS_BYTES_MAX 254u /* RFC 5321, 4.5.3.1.3 */
 #define RECENT_SECONDS 3600
+#define MOVE_SECONDS 120 /* between a client's PUT and its DELETE */
 
 const char *const itip_method_names[] = { [ITIP_REQUEST] = "REQUEST", [ITIP_CANCEL] = "CANCEL", [ITIP_REPLY] = "REPLY" };
 
@@ -193,6 +194,18 @@ static void roles_play(struct itip *itip, struct itip_object *before, struct iti
 		itip_organizer_change(itip, before, after, change->basis);
 	else
 		itip_attendee_change(itip, before, after, change);
+}
+
+int itip_is_destination(struct itip *itip, struct message_text event, int64_t stored)
+{
+	struct itip_object object;
+	bool takes_part;
+
+	if (stored < itip->now - MOVE_SECONDS)
+		return 0;
+	itip_object_read(itip, event, &object);
+	takes_part = itip_owns(itip, object.organizer, ITIP_ATTENDEE) || itip_object_self(itip, &object);
+	return itip->error < 0 ? itip->error : !takes_part;
 }
 
 int itip_change(struct itip *itip, const struct itip_change *change)

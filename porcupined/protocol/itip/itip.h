@@ -88,6 +88,11 @@ struct itip_change {
 /* Sets data and mails. Errors: -ESTALE, an attendee's copy from before the organizer's last update. */
 int itip_change(struct itip *itip, const struct itip_change *change);
 /*
+ * Whether a colleague has moved the event into this calendar, where it was stored at that time. It could also be an
+ * invitation, or an older copy for information. Returns 1, 0 or -errno.
+ */
+int itip_is_destination(struct itip *itip, struct message_text event, int64_t stored);
+/*
  * Writes the quoted schedule tag (RFC 6638, 3.2.10), which stays the same when an answer arrives. Returns 0, -ENOMEM, or
  * -ENOENT for an object without an organizer.
  */

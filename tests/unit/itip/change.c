@@ -359,6 +359,16 @@ START_TEST(own_title_stays_private)
 }
 END_TEST
 
+START_TEST(move_to_a_colleague)
+{
+	const char *event = CALENDAR(EVENT(DAILY GUEST("bob") "ATTENDEE:mailto:cat@alias.test\n"));
+
+	for (enum person person = ANN; person < PEOPLE; person++)
+		ck_assert_int_eq(is_destination(person, event, 5), person == DAN);
+	ck_assert_int_eq(is_destination(DAN, event, 600), 0);
+}
+END_TEST
+
 int main(void)
 {
 	const TTest *const tests[] = { invitation,
@@ -382,7 +392,8 @@ int main(void)
 				       apple_addresses,
 				       organizer_changes_to_an_alias,
 				       heir_of_the_organizer,
-				       own_title_stays_private };
+				       own_title_stays_private,
+				       move_to_a_colleague };
 
 	return office_run("itip_change", tests, KEEL_COUNT(tests));
 }

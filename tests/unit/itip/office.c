@@ -116,6 +116,7 @@ enum itip_outcome receive(enum person person, const char *mail, struct itip_rece
 	office.error = itip_message_read(&itip, text_of(mail), &message);
 	if (!office.error)
 		office.error = itip_receive(&itip, &message, &receipt);
+	office.is_from_stranger = receipt.is_from_stranger;
 	if (office.error)
 		return receipt.outcome;
 	data_store(&itip, person);
@@ -141,6 +142,14 @@ const char *put(enum person person, const char *text)
 	office.copies[person] = text ? text_make("%s", text) : NULL;
 	data_store(&itip, person);
 	return mails_send(&itip);
+}
+
+int is_destination(enum person person, const char *text, int64_t age)
+{
+	KEEL_CLEANUP(itip_exit) struct itip itip;
+
+	decision_init(&itip, person);
+	return itip_is_destination(&itip, text_of(text), office.now - age);
 }
 
 const char *copy(enum person person)

@@ -30,7 +30,7 @@ struct office {
 
 	/* Of the last call. */
 	int error;
-	bool is_edited;
+	bool is_edited, is_from_stranger;
 	size_t n_mails;
 	char *mails[ITIP_MAILS_MAX], *objects[ITIP_MAILS_MAX];
 };
@@ -43,6 +43,8 @@ const char *put(enum person person, const char *text);
 const char *edit(enum person person, const char *from, const char *to);
 /* Replaces the END:VCALENDAR by the part and that line. */
 const char *extend(enum person person, const char *part);
+/* Whether the text, stored so many seconds ago in the person's calendar, was moved there. */
+int is_destination(enum person person, const char *text, int64_t age);
 /* Unfolded, and with LF. */
 const char *copy(enum person person);
 /* The guest's PARTSTAT in each part of the person's copy, by its first letters. */

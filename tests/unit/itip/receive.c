@@ -182,6 +182,18 @@ START_TEST(parts_of_a_message)
 }
 END_TEST
 
+/* Each message claims to be from Bob. */
+START_TEST(a_stranger_is_named)
+{
+	gives(CAT, "REQUEST", OF(":mailto:bob@x.test", GUEST("cat")), CLICK, ADDED);
+	ck_assert(!office.is_from_stranger);
+	gives(DAN, "REQUEST", FIRST, CLICK, ADDED);
+	ck_assert(office.is_from_stranger);
+	gives(DAN, "REQUEST", SECOND, CLICK, UPDATED);
+	ck_assert(office.is_from_stranger);
+}
+END_TEST
+
 int main(void)
 {
 	const TTest *const tests[] = { who_may_add,
@@ -192,6 +204,7 @@ int main(void)
 				       replies,
 				       all_day_instance_of_exchange,
 				       invitation_of_a_group,
+				       a_stranger_is_named,
 				       malformed,
 				       parts_of_a_message };
 
