@@ -161,7 +161,11 @@ static void *client_serve(void *arg)
 	if (read(client->fd, line, sizeof(line) - 1) <= 0)
 		abort();
 	if (client->speaks_http) {
-		argument = strstr(line, ATTEMPT_FIELD) + strlen(ATTEMPT_FIELD);
+		argument = strstr(line, ATTEMPT_FIELD);
+		/* An action of the core stays unanswered, so its grant lasts as long as this process. */
+		if (!argument)
+			return NULL;
+		argument += strlen(ATTEMPT_FIELD);
 		send(client->fd, HTTP_HEAD, strlen(HTTP_HEAD), 0);
 	}
 	argument[strcspn(argument, "\r\n")] = '\0';
