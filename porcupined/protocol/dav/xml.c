@@ -10,6 +10,11 @@
 /* A short prefix can stand for a long namespace, so the tree may be far larger than its text. */
 #define TREE_BYTES_MAX (32u << 20)
 
+/* Expat 2.9 deprecates the only function that earlier versions have. */
+#if XML_MAJOR_VERSION == 2 && XML_MINOR_VERSION < 9
+#define XML_GetCurrentLineNumber64 XML_GetCurrentLineNumber
+#endif
+
 struct reader {
 	XML_Parser parser;
 	struct keel_arena *arena;
@@ -151,7 +156,8 @@ int xml_parse(const void *data, size_t len, struct keel_arena *arena, const stru
 	}
 	if (reader.is_stopped || XML_GetErrorCode(reader.parser) == XML_ERROR_NO_MEMORY)
 		return -ENOMEM;
-	keel_buffer_printf(why, "The XML is malformed in line %lu: %s.", XML_GetCurrentLineNumber(reader.parser),
+	keel_buffer_printf(why, "The XML is malformed in line %lu: %s.",
+			   (unsigned long)XML_GetCurrentLineNumber64(reader.parser),
 			   XML_ErrorString(XML_GetErrorCode(reader.parser)));
 	return -EBADMSG;
 }
