@@ -16,6 +16,7 @@ from osnc.fault import record, wire
 from osnc.site import plan
 from osnc.site.clients import Client
 from osnc.wait import wait_for
+from soak_calendars import Calendars, Refused
 from soak_report import service_check
 
 PAUSE = 1.5  # mean seconds between the sessions of one mail client
@@ -23,16 +24,14 @@ ARCHIVED = 200  # messages that must outlast every fault and compaction
 GUESSES = 12  # more than limits.guesses_per_client
 PAGES = ("/", "/accounts", "/queue", "/nodes")
 VERBS = ("status", "cluster.status", "user.list", "queue.list")
-PER_NODE = ("smtp", "pop3", "pop3 change", "imap", "imap change", "submission", "api")
+PER_NODE = ("smtp", "pop3", "pop3 change", "imap", "imap change", "submission", "api", "calendar")
 UNAVAILABLE = (OSError, wire.Broken, http.client.HTTPException)
-
-
-class Refused(Failure):
-	"""An answer to a valid request that no fault excuses."""
 
 
 class Entrance:
 	"""A node as the mail clients reach it. It stands in for osnc.node.Endpoint."""
+
+	ports = plan.PORTS
 
 	def __init__(self, site, node):
 		self.site, self.node, self.name = site, node, node.name
@@ -110,10 +109,12 @@ class SoakLoad(Load):
 		self.site, self.token = site, token
 		self.archived = 0
 		self.outbound = {}  # see outbound_check()
+		self.calendars = Calendars(seed, site.password)
 		self.begin = time.monotonic()
 		self.others = {  # kind: (one session, which returns whether it succeeded; mean seconds between two)
 			"submission": (self.submission_run, 4), "idle": (self.idle_run, 2), "guesser": (self.guesser_run, 20),
 			"api": (self.api_run, 3), "console": (self.console_run, 15), "java": (self.java_run, 30),
+			"calendar": (self.calendars.session_run, 2),
 			"nat64": (self.nat64_run, 1), "extension": (self.extension_run, 30), "policy": (self.policy_run, 30)}
 		self.served = {kind: [] for kind in (*PER_NODE, *self.others)}  # (end, seconds) of each success
 		# The ends again, by node and by verb: otherwise the rest would hide one that has stopped serving.

@@ -16,7 +16,7 @@ from soak_site import HOST_DAEMONS, INSTANCE, ROUTER_DAEMONS
 INTERVAL = 15  # seconds
 MIB = 1 << 20
 KERNEL_FIELDS = ("SUnreclaim", "VmallocUsed", "Percpu", "KernelStack", "PageTables")
-TIMED = ("smtp", "pop3", "imap", "submission", "api", "nat64")
+TIMED = ("smtp", "pop3", "imap", "submission", "api", "calendar", "nat64")
 COMMANDS = ("console", "java", "extension", "policy")
 # Mostly builtins, since a process is slow to start in the VM. An empty line ends each part.
 ROUTER_SAMPLE = f"""

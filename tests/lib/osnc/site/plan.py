@@ -6,7 +6,7 @@ ALICE, BOB, CAROL = f"alice@{DOMAIN}", f"bob@{DOMAIN}", "carol@remote.example"
 NODES = ("node1", "node2", "node3", "node4")
 SERVICES = (*NODES, "router", "broker", "dns", "remote", "guard")
 PORTS = {"smtp": 25, "pop3": 110, "imap": 143, "submissions": 465, "submission": 587, "imaps": 993, "pop3s": 995,
-	 "managesieve": 4190, "cluster": 7025, "metrics": 9725, "dashboard": 9727}
+	 "web": 443, "managesieve": 4190, "cluster": 7025, "metrics": 9725, "dashboard": 9727}
 
 NUMBERS = {"node1": 1, "node2": 2, "node3": 3, "node4": 4, "services": 5, "desk": 6}
 IPV6 = {host: f"2001:db8:1::{0x10 + number:x}" for host, number in NUMBERS.items()}
