@@ -17,7 +17,7 @@ static void require(bool condition)
 		abort();
 }
 
-static int address_is_owned(void *arg, const char *address, enum itip_role role)
+static int address_is_owned(void *arg, const char *address)
 {
 	return strstr(address, "alias") != NULL;
 }

@@ -81,6 +81,11 @@ int dav_organisation_load(const struct dav_user *user, struct dav_organisation *
 const struct dav_item *dav_organisation_find(const struct dav_organisation *organisation, const char *name);
 void dav_organisation_exit(struct dav_organisation *organisation);
 
+/* ---- stake.c ---- */
+
+/* For the person to whom the address leads. The user needs write access. Returns an enum dav_stake or -errno. */
+int dav_stake_find(const struct dav_user *user, const struct dav_place *place, const char *address, const char *uid);
+
 /* ---- addresses.c ---- */
 
 /* Finds the one account to which an address leads, as a client writes it. */

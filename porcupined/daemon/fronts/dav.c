@@ -96,6 +96,15 @@ static int colleague_run(struct operation *operation)
 	return !ret && !operation->job->call.reply.len ? -ENOENT : ret;
 }
 
+static int stake_run(struct operation *operation)
+{
+	const struct dav_request *request = operation->request;
+
+	if (!request->len || request->data[request->len - 1])
+		return -EINVAL;
+	return dav_stake_find(&operation->user, &request->place, request->text ?: "", (const char *)request->data);
+}
+
 /* ---- collections ---- */
 
 static int list_run(struct operation *operation)
@@ -305,7 +314,7 @@ static int (*const runs[DAV_OPS])(struct operation *operation) = {
 	[DAV_CREATE] = create_run,       [DAV_REMOVE] = remove_run,       [DAV_DESCRIBE] = describe_run,
 	[DAV_SYNC] = sync_run,           [DAV_SELECT] = select_run,       [DAV_READ] = read_run,
 	[DAV_CHANGE] = change_run,       [DAV_ADDRESSES] = addresses_run, [DAV_OWNS] = owns_run,
-	[DAV_COLLEAGUE] = colleague_run,
+	[DAV_COLLEAGUE] = colleague_run, [DAV_STAKE] = stake_run,
 };
 
 static int64_t dav_run(struct front_job_call *job)

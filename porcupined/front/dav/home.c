@@ -93,6 +93,15 @@ int dav_home_owns(struct dav_home *home, const struct dav_place *place, const ch
 	return request_ask(home, (struct dav_request){ .op = DAV_OWNS, .place = *place, .text = address }, NULL);
 }
 
+int dav_home_stake(struct dav_home *home, const struct dav_place *place, const char *address, const char *uid)
+{
+	const struct dav_request request = {
+		.op = DAV_STAKE, .place = *place, .text = address, .data = (const uint8_t *)uid, .len = strlen(uid) + 1
+	};
+
+	return request_ask(home, request, NULL);
+}
+
 /* ---- collections ---- */
 
 static int collections_ask(struct dav_home *home, struct dav_request request, struct dav_collection **collections,

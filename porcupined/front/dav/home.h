@@ -72,6 +72,8 @@ int dav_home_change(struct dav_home *home, const struct dav_place *place, struct
 int dav_home_addresses(struct dav_home *home, const char *const **addresses);
 /* Whether an address, as a client writes it, leads only to the owner of the collection. Returns 1, 0 or -errno. */
 int dav_home_owns(struct dav_home *home, const struct dav_place *place, const char *address);
+/* For the person to whom the address leads, in a calendar that the user may write. Returns an enum dav_stake or -errno. */
+int dav_home_stake(struct dav_home *home, const struct dav_place *place, const char *address, const char *uid);
 /*
  * The own calendars of the account with that address, if the user may see its busy times. The user may then select and
  * read them, and must get nothing else from that. Errors: -ENOENT.

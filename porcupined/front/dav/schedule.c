@@ -11,28 +11,31 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/number.h"
 
-/* In a shared calendar the roles are the owner's. The core then decides whether the user may send in that name. */
-static int address_is_owned(void *arg, const char *address, enum itip_role role)
+static int address_is_owned(void *arg, const char *address)
 {
-	const struct dav_place own = { .kind = DAV_CALENDAR, .name = DAV_DEFAULT };
-	struct dav_schedule *schedule = arg;
-	struct dav_home *home = &schedule->exchange->home;
-	const int ret = dav_home_owns(home, &schedule->place, address);
+	const struct dav_schedule *schedule = arg;
 
-	if (ret || role != ITIP_ORGANIZER || !schedule->may_organize)
-		return ret;
-	return dav_home_owns(home, &own, address);
+	if (schedule->holder.kind == DAV_HOLDER_COLLEAGUE)
+		return 0;
+	return dav_home_owns(&schedule->exchange->home, &schedule->holder.home, address);
+}
+
+/* The core decides whether the user may send in that name. */
+void dav_schedule_act_as(struct dav_schedule *schedule, const struct dav_holder *holder)
+{
+	schedule->holder = *holder;
+	schedule->itip.address = holder->address;
 }
 
 int dav_schedule_init(struct dav_schedule *schedule, struct dav_exchange *exchange)
 {
+	const struct dav_holder user = dav_holder_of_user(exchange);
 	uint8_t nonce[SCHEDULE_NONCE_BYTES];
 
 	schedule->exchange = exchange;
-	schedule->place = (struct dav_place){ .kind = DAV_CALENDAR, .name = DAV_DEFAULT };
+	dav_schedule_act_as(schedule, &user);
 	schedule->itip.now = time(NULL);
 	schedule->itip.nonce = schedule->nonce;
-	schedule->itip.address = exchange->home.address;
 	schedule->itip.owns = address_is_owned;
 	schedule->itip.arg = schedule;
 	/* The scanners do not see this mail, so it must not be a way around them. */
@@ -48,94 +51,11 @@ void dav_schedule_exit(struct dav_schedule *schedule)
 	itip_exit(&schedule->itip);
 }
 
-static int calendar_search(struct dav_home *home, const struct dav_collection *calendar, const char *uid,
-			   struct dav_found *out)
-{
-	struct dav_listing listing;
-	struct dav_item item;
-	int ret = dav_home_select(home, &calendar->place, INT64_MIN, INT64_MAX, uid, &listing);
-
-	if (!ret && listing.n)
-		ret = dav_home_get(home, &calendar->place, listing.items->name, &item);
-	/* The calendar can have been removed since it was listed. */
-	if (ret || !listing.n)
-		return ret == -ENOENT ? 0 : ret;
-	if (calendar->access == DAV_ACCESS_OWNER || !calendar_is_private(item.data, item.len))
-		*out = (struct dav_found){ .place = calendar->place, .item = item };
-	return 0;
-}
-
-int dav_schedule_find(struct dav_exchange *exchange, const char *uid, enum dav_access access,
-		      const struct dav_place *except, struct dav_found *out)
-{
-	struct dav_collection *calendars;
-	size_t n = 0;
-	int ret = dav_home_list(&exchange->home, DAV_CALENDAR, &calendars, &n);
-
-	*out = (struct dav_found){};
-	for (size_t i = 0; !ret && i < n && !out->item.version; i++)
-		if (calendars[i].access == access && !(except && dav_place_equals(except, &calendars[i].place)))
-			ret = calendar_search(&exchange->home, &calendars[i], uid, out);
-	return ret;
-}
-
 static enum itip_basis basis_read(const struct dav_exchange *exchange)
 {
 	if (strcmp(dav_header(exchange, "If-Match") ?: "*", "*") != 0)
 		return ITIP_BASIS_CURRENT;
 	return dav_header(exchange, "If-Schedule-Tag-Match") ? ITIP_BASIS_TAG : ITIP_BASIS_UNKNOWN;
-}
-
-static int destination_check(struct dav_exchange *exchange, const struct dav_collection *calendar, const char *uid,
-			     struct dav_found *out)
-{
-	KEEL_CLEANUP(dav_schedule_exit) struct dav_schedule colleague = {};
-	struct dav_found found = {};
-	int ret = dav_schedule_init(&colleague, exchange);
-
-	if (!ret)
-		ret = calendar_search(&exchange->home, calendar, uid, &found);
-	if (ret || !found.item.version)
-		return ret;
-	colleague.place = calendar->place;
-	colleague.itip.address = calendar->owner_address;
-	/* A version is the time of its change, in microseconds. */
-	ret = itip_is_destination(&colleague.itip, (struct message_text){ found.item.data, found.item.len },
-				  (int64_t)(found.item.version / 1000000));
-	if (ret > 0)
-		*out = found;
-	return ret < 0 ? ret : 0;
-}
-
-static int destination_find(struct dav_exchange *exchange, const char *uid, struct dav_found *out)
-{
-	struct dav_collection *calendars;
-	size_t n = 0;
-	int ret = dav_home_list(&exchange->home, DAV_CALENDAR, &calendars, &n);
-
-	for (size_t i = 0; !ret && i < n && !out->item.version; i++)
-		if (calendars[i].access == DAV_ACCESS_WRITE)
-			ret = destination_check(exchange, &calendars[i], uid, out);
-	return ret;
-}
-
-/* Finds the event in another of the user's own calendars, or else where the user has moved it. */
-static int twin_find(struct dav_exchange *exchange, const struct dav_collection *collection,
-		     const struct dav_item *item, const struct collection_change *change, struct dav_found *out)
-{
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = {};
-	struct content_facts facts;
-	int ret;
-
-	if (!change->resource.is_deletion)
-		return dav_schedule_find(exchange, change->resource.uid, DAV_ACCESS_OWNER, &collection->place, out);
-	ret = content_check(CONTENT_CALENDAR, item->data, item->len, &facts, &why);
-	if (ret)
-		return ret < 0 ? ret : 0;
-	ret = dav_schedule_find(exchange, facts.uid, DAV_ACCESS_OWNER, &collection->place, out);
-	if (ret || out->item.version || collection->access != DAV_ACCESS_OWNER)
-		return ret;
-	return destination_find(exchange, facts.uid, out);
 }
 
 static int decision_make(struct dav_schedule *schedule, const struct itip_change *request,
@@ -155,35 +75,59 @@ static int decision_make(struct dav_schedule *schedule, const struct itip_change
 	return ret;
 }
 
+/* The stored copy decides, so that nobody takes it over by an edit. A damaged one leaves the UID empty. */
+static int holder_choose(struct dav_schedule *schedule, const struct dav_collection *collection,
+			 const struct dav_item *item, const struct collection_change *change,
+			 struct content_facts *facts)
+{
+	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer why = {};
+	struct dav_item copy = *item;
+	struct dav_holder holder;
+	int ret = item->version ? content_check(CONTENT_CALENDAR, item->data, item->len, facts, &why) : 0;
+
+	if (ret < 0)
+		return ret;
+	if (ret || !item->version)
+		*facts = (struct content_facts){};
+	if (!facts->has_organizer && !change->resource.is_deletion) {
+		copy = (struct dav_item){ .data = change->data, .len = change->len };
+		snprintf(facts->uid, sizeof(facts->uid), "%s", change->resource.uid);
+	}
+	ret = dav_holder_find(schedule->exchange, collection, facts->uid, &copy, &holder);
+	if (!ret)
+		dav_schedule_act_as(schedule, &holder);
+	return ret;
+}
+
 int dav_schedule_change(struct dav_schedule *schedule, const struct dav_collection *collection,
 			const struct dav_item *item, struct collection_change *change)
 {
 	struct dav_exchange *exchange = schedule->exchange;
-	const bool is_shared = collection->access != DAV_ACCESS_OWNER;
+	const bool is_edit = item->version && !change->resource.is_deletion;
 	struct itip_change request = {
 		.before = { item->data, item->len },
 		.after = { change->data, change->len },
 		.basis = basis_read(exchange),
 		.is_reply_unwanted = !strcasecmp(dav_header(exchange, "Schedule-Reply") ?: "", "F"),
 	};
+	struct content_facts facts;
+	const struct dav_search search = { .uid = facts.uid,
+					   .holder = &schedule->holder,
+					   .except = &collection->place,
+					   .is_for_deletion = change->resource.is_deletion };
 	struct dav_found twin = {};
-	int ret = 0;
+	int ret = holder_choose(schedule, collection, item, change, &facts);
 
-	if (is_shared || !item->version || change->resource.is_deletion)
-		ret = twin_find(exchange, collection, item, change, &twin);
-	if (ret)
+	/* Such a copy is for information. An owner's two copies are equals, however. */
+	if (ret || (schedule->holder.has_other && (!is_edit || schedule->holder.kind != DAV_HOLDER_OWNER)))
 		return ret;
-	schedule->place = collection->place;
-	if (is_shared) {
-		schedule->itip.address = collection->owner_address;
-		/* If the user has the event too, then this is the owner's invitation to it, and not the original. */
-		schedule->may_organize = !twin.item.version;
-	} else if (twin.item.version) {
-		/* A client moves an event to another calendar by storing it there and then deleting it here. */
-		if (change->resource.is_deletion)
-			return 0;
+	/* A client moves an event to another calendar by storing it there and then deleting it here. */
+	if (!is_edit)
+		ret = dav_copy_find(exchange, &search, &twin);
+	if (ret || (twin.item.version && change->resource.is_deletion))
+		return ret;
+	if (twin.item.version)
 		request.before = (struct message_text){ twin.item.data, twin.item.len };
-	}
 	return decision_make(schedule, &request, change);
 }
 

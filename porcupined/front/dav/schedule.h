@@ -8,30 +8,55 @@
 
 #define SCHEDULE_NONCE_BYTES 12
 
+/* The person for whom a copy of a meeting stands, and in whose name its changes are sent. */
+struct dav_holder {
+	enum { DAV_HOLDER_USER, DAV_HOLDER_OWNER, DAV_HOLDER_COLLEAGUE } kind;
+	const char *address;
+	struct dav_place home; /* a calendar of that person; a colleague has none, and so no further addresses */
+	bool is_organizer;
+	bool has_other; /* copy, in an own calendar; not known for the user's copy in an own calendar */
+};
+
 /* One decision. It must not move. */
 struct dav_schedule {
 	struct dav_exchange *exchange;
-	struct dav_place place; /* of the calendar that has the event */
-	bool may_organize;      /* in another user's calendar, under an own address */
+	struct dav_holder holder;
 	char nonce[2 * SCHEDULE_NONCE_BYTES + 1];
 	struct itip itip;
 	struct dav_mail mails[ITIP_MAILS_MAX];
 };
 
-/* An event in one of the user's calendars. Its version is 0 if there is none. */
+/* An event in a calendar that the user may write. Its version is 0 if there is none. */
 struct dav_found {
 	struct dav_place place;
 	struct dav_item item;
+	struct dav_holder holder;
 };
+
+/* ---- schedule_holder.c: each returns 0 or -errno ---- */
+
+struct dav_holder dav_holder_of_user(const struct dav_exchange *exchange);
+/* The item need not be stored yet. */
+int dav_holder_find(struct dav_exchange *exchange, const struct dav_collection *calendar, const char *uid,
+		    const struct dav_item *item, struct dav_holder *out);
+
+struct dav_search {
+	const char *uid;
+	const struct dav_holder *holder;
+	const struct dav_place *except; /* or NULL */
+	bool is_for_deletion; /* a shared calendar's copy counts only if it is fresh, but then also if it is private */
+	struct dav_found *blocker; /* if not NULL, gets another person's copy in the user's default calendar */
+};
+
+/* Finds the holder's copy, first in the user's own calendars. */
+int dav_copy_find(struct dav_exchange *exchange, const struct dav_search *search, struct dav_found *out);
 
 /* ---- schedule.c ---- */
 
-/* Begins with the user's default calendar. Returns 0 or -errno. A zeroed structure may be passed to the exit too. */
+/* Begins in the user's name. Returns 0 or -errno. A zeroed structure may be passed to the exit too. */
 int dav_schedule_init(struct dav_schedule *schedule, struct dav_exchange *exchange);
 void dav_schedule_exit(struct dav_schedule *schedule);
-/* Looks for the UID in the calendars to which the user has exactly that access. 'except' may be NULL. 0 or -errno. */
-int dav_schedule_find(struct dav_exchange *exchange, const char *uid, enum dav_access access,
-		      const struct dav_place *except, struct dav_found *out);
+void dav_schedule_act_as(struct dav_schedule *schedule, const struct dav_holder *holder);
 /*
  * Decides on a PUT or DELETE of the item. The change's data may then point to an edited copy. Returns 0 or an error for
  * dav_schedule_fail().

@@ -42,20 +42,18 @@ static void reception_exit(struct reception *reception)
 	dav_schedule_exit(&reception->schedule);
 }
 
+/* An invitation cannot be added beside a colleague's original, so that one then takes the user's answer. */
 static int event_find(struct reception *reception)
 {
-	struct dav_schedule *schedule = &reception->schedule;
-	const char *uid = reception->message.facts.uid;
-	struct dav_found *found = &reception->found;
-	int ret = dav_schedule_find(schedule->exchange, uid, DAV_ACCESS_OWNER, NULL, found);
+	const struct dav_holder *user = &reception->schedule.holder;
+	struct dav_found *found = &reception->found, blocker = { .place = user->home };
+	const struct dav_search search = { .uid = reception->message.facts.uid, .holder = user, .blocker = &blocker };
+	const int ret = dav_copy_find(reception->schedule.exchange, &search, found);
 
-	/* The user can be the organizer of an event in a colleague's calendar. */
-	if (!ret && !found->item.version && reception->message.method == ITIP_REPLY)
-		ret = dav_schedule_find(schedule->exchange, uid, DAV_ACCESS_WRITE, NULL, found);
 	if (ret)
 		return ret;
 	if (!found->item.version)
-		found->place = schedule->place;
+		*found = blocker;
 	reception->receipt.stored = (struct message_text){ found->item.data, found->item.len };
 	return found->item.is_damaged ? -EBADMSG : 0;
 }
@@ -104,6 +102,14 @@ static int event_store(struct reception *reception)
 	return ret;
 }
 
+/* The removal of the user from a meeting does not end it for the organizer. */
+static bool reception_would_cancel_original(const struct reception *reception)
+{
+	const struct dav_holder *holder = &reception->found.holder;
+
+	return reception->message.method == ITIP_CANCEL && holder->kind == DAV_HOLDER_COLLEAGUE && !holder->has_other;
+}
+
 static int reception_try(struct dav_exchange *exchange, enum intent intent, struct reception *reception)
 {
 	struct itip *itip = &reception->schedule.itip;
@@ -113,6 +119,10 @@ static int reception_try(struct dav_exchange *exchange, enum intent intent, stru
 		ret = itip_message_read(itip, reception->mail, &reception->message);
 	if (!ret)
 		ret = event_find(reception);
+	if (!ret && reception_would_cancel_original(reception)) {
+		reception->receipt.outcome = ITIP_OUTCOME_APPLIED;
+		return 0;
+	}
 	if (!ret)
 		ret = itip_receive(itip, &reception->message, &reception->receipt);
 	if (!ret && intent != INTENT_SHOW && itip->data.len)

@@ -33,15 +33,7 @@ static const struct collection_row *rival_find(const struct collection_table *ta
 
 	if (!*resource->uid || (current && !strcmp(current->resource.uid, resource->uid)))
 		return NULL;
-	for (size_t i = collection_table_seek_uid(table, resource->uid); i < table->n; i++) {
-		const struct collection_row *row = table->by_uid[i];
-
-		if (strcmp(row->resource.uid, resource->uid) != 0)
-			break;
-		if (!row->resource.is_deletion && collection_row_counts(table, row))
-			return row;
-	}
-	return NULL;
+	return collection_table_find_uid(table, resource->uid);
 }
 
 /* current may be NULL. Headers count only for a new resource, so that a full account can always shrink one. */

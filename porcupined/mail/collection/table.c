@@ -331,3 +331,16 @@ const struct collection_row *collection_table_find(const struct collection_table
 
 	return count && !table->rows[first]->resource.is_deletion ? table->rows[first] : NULL;
 }
+
+const struct collection_row *collection_table_find_uid(const struct collection_table *table, const char *uid)
+{
+	for (size_t i = collection_table_seek_uid(table, uid); i < table->n; i++) {
+		const struct collection_row *row = table->by_uid[i];
+
+		if (strcmp(row->resource.uid, uid) != 0)
+			break;
+		if (!row->resource.is_deletion && collection_row_counts(table, row))
+			return row;
+	}
+	return NULL;
+}

@@ -69,6 +69,8 @@ bool collection_table_counts(const struct collection_table *table, size_t index)
 const struct collection_row *collection_table_find(const struct collection_table *table, const char *name);
 /* Returns the index in by_uid of the first row with that UID, or with a later one. */
 size_t collection_table_seek_uid(const struct collection_table *table, const char *uid);
+/* Returns the current version of the first resource with that UID, or NULL. */
+const struct collection_row *collection_table_find_uid(const struct collection_table *table, const char *uid);
 /* Returns the index in by_version of the first row with a higher version. */
 size_t collection_table_seek_after(const struct collection_table *table, uint64_t version);
 /* As collection_table_counts(), for a row of any order. */

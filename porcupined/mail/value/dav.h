@@ -30,6 +30,13 @@ enum dav_kind {
 /* Each includes those before it. */
 enum dav_access { DAV_ACCESS_NONE, DAV_ACCESS_BUSY, DAV_ACCESS_READ, DAV_ACCESS_WRITE, DAV_ACCESS_OWNER };
 
+/* What a meeting's copy in one calendar is to a person. */
+enum dav_stake {
+	DAV_STAKE_NONE,   /* the person may not write there */
+	DAV_STAKE_SECOND, /* another calendar of the person's own has the meeting too */
+	DAV_STAKE_ONLY,
+};
+
 /* Names a collection, from the view of one user. */
 struct dav_place {
 	enum dav_kind kind;

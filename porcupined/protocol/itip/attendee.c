@@ -84,6 +84,7 @@ static bool value_differs(const struct itip_part *part, const struct itip_part *
 static void state_keep(struct replying *replying, struct itip_part *part, const struct itip_part *base)
 {
 	struct itip_attendee *own = itip_attendee_find(part, replying->self);
+	const struct itip_attendee *old = itip_attendee_find(base, replying->self);
 	struct itip *itip = replying->itip;
 
 	if (content_find(base->line, ITIP_RETITLED) || value_differs(part, base, "SUMMARY") ||
@@ -93,9 +94,11 @@ static void state_keep(struct replying *replying, struct itip_part *part, const 
 		return;
 	itip_revision_set(itip, part->line, base->exchanged);
 	itip_part_inherit(itip, part->line, base, ITIP_SENDER);
-	if (own)
-		itip_answer_set(itip, own, own->answer,
-				itip_attendee_stamp(itip, itip_attendee_find(base, replying->self)));
+	if (own) {
+		itip_answer_set(itip, own, own->answer, itip_attendee_stamp(itip, old));
+		content_set_parameter(&itip->content, own->line, ITIP_ADDED,
+				      content_parameter(&itip->content, old ? old->line : NULL, ITIP_ADDED));
+	}
 	/* Some clients raise SEQUENCE whenever they save, but a reply must name the organizer's. */
 	if (part->written.sequence != base->written.sequence && !itip_part_differs(part, base)) {
 		part->written.sequence = base->written.sequence;

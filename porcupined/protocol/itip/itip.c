@@ -70,7 +70,7 @@ const char *itip_keep(struct itip *itip, struct keel_buffer *text)
 	return memcpy(copy, text->data, text->len);
 }
 
-bool itip_owns(struct itip *itip, const char *address, enum itip_role role)
+bool itip_owns(struct itip *itip, const char *address)
 {
 	int ret;
 
@@ -78,7 +78,7 @@ bool itip_owns(struct itip *itip, const char *address, enum itip_role role)
 		return false;
 	if (itip_is_same(address, itip->address))
 		return true;
-	ret = itip->owns(itip->arg, address, role);
+	ret = itip->owns(itip->arg, address);
 	if (ret < 0)
 		itip_fail(itip, ret);
 	return ret > 0;
@@ -171,7 +171,7 @@ static void organizer_keep(struct itip *itip, const struct itip_object *before, 
 {
 	if (itip_is_same(before->organizer, after->organizer) || !itip_is_same(before->uid, after->uid))
 		return;
-	if (!itip_owns(itip, before->organizer, ITIP_ATTENDEE) || !itip_owns(itip, after->organizer, ITIP_ATTENDEE))
+	if (!itip_owns(itip, before->organizer) || !itip_owns(itip, after->organizer))
 		return;
 	ITIP_EACH_PART(part, after) {
 		if (!itip_line_charge(itip, before->organizer_line))
@@ -190,22 +190,42 @@ static void roles_play(struct itip *itip, struct itip_object *before, struct iti
 	if (!object->organizer)
 		return;
 	/* An attendee who inherits the organizer's address still has only a copy. */
-	if (!object_is_received(before) && itip_owns(itip, object->organizer, ITIP_ORGANIZER))
+	if (!object_is_received(before) && itip_owns(itip, object->organizer))
 		itip_organizer_change(itip, before, after, change->basis);
 	else
 		itip_attendee_change(itip, before, after, change);
 }
 
-int itip_is_destination(struct itip *itip, struct message_text event, int64_t stored)
+static bool object_was_sent(struct itip *itip, const struct itip_object *object)
 {
-	struct itip_object object;
-	bool takes_part;
+	ITIP_EACH_PART(part, object)
+		ITIP_EACH_ATTENDEE(attendee, part)
+			if (part->exchanged.stamp && content_parameter(&itip->content, attendee->line, ITIP_STATUS))
+				return true;
+	return false;
+}
 
-	if (stored < itip->now - MOVE_SECONDS)
-		return 0;
-	itip_object_read(itip, event, &object);
-	takes_part = itip_owns(itip, object.organizer, ITIP_ATTENDEE) || itip_object_self(itip, &object);
-	return itip->error < 0 ? itip->error : !takes_part;
+int itip_copy_read(struct itip *itip, struct message_text text, int64_t stored, struct itip_copy *out)
+{
+	struct itip_object *object = itip_take(itip, 1, sizeof(*object));
+
+	if (!object)
+		return -ENOMEM;
+	itip_object_read(itip, text, object);
+	*out = (struct itip_copy){ .organizer = object->organizer,
+				   .is_received = object_is_received(object),
+				   .is_fresh = stored >= itip->now - MOVE_SECONDS,
+				   .object = object };
+	out->was_sent = out->organizer && !out->is_received && object_was_sent(itip, object);
+	return itip->error < 0 ? itip->error : 0;
+}
+
+int itip_copy_names(struct itip *itip, const struct itip_copy *copy, enum itip_role role)
+{
+	const bool is_named = role == ITIP_ORGANIZER ? itip_owns(itip, copy->organizer)
+						     : itip_object_self(itip, copy->object) != NULL;
+
+	return itip->error < 0 ? itip->error : is_named;
 }
 
 int itip_change(struct itip *itip, const struct itip_change *change)
@@ -225,7 +245,7 @@ int itip_change(struct itip *itip, const struct itip_change *change)
 		roles_play(itip, &before, &after, change);
 	} else {
 		/* An attendee who edits the organizer away has not declined. */
-		if (!after.calendar || itip_owns(itip, before.organizer, ITIP_ORGANIZER))
+		if (!after.calendar || itip_owns(itip, before.organizer))
 			roles_play(itip, &before, &absent, change);
 		roles_play(itip, &absent, &after, change);
 	}

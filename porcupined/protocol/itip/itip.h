@@ -49,9 +49,9 @@ enum itip_role { ITIP_ORGANIZER, ITIP_ATTENDEE };
 struct itip {
 	int64_t now;
 	const char *nonce;   /* letters and digits that make a Message-ID unique */
-	const char *address; /* of the calendar's owner */
-	/* Whether the user may act for the address in that role. Returns 1, 0 or -errno. */
-	int (*owns)(void *arg, const char *address, enum itip_role role);
+	const char *address; /* of the user, in whose name the decision is made */
+	/* Whether the user has the address. Returns 1, 0 or -errno. */
+	int (*owns)(void *arg, const char *address);
 	void *arg;
 	bool omits_files; /* messages carry links to attachments, but not their content */
 
@@ -70,6 +70,22 @@ void itip_exit(struct itip *itip);
 /* The address in the value of a line such as ATTENDEE, if mail can be sent to it; else NULL. */
 const char *itip_address(struct content *content, const struct content_line *line);
 
+/* ---- a stored copy ---- */
+
+/* Lasts as long as the struct itip. */
+struct itip_copy {
+	const char *organizer; /* or NULL */
+	bool is_received;      /* as an invitation */
+	bool was_sent;         /* from this copy, or from one that it was made from */
+	bool is_fresh;         /* a client may be about to delete the copy that it was made from */
+	struct itip_object *object;
+};
+
+/* 'stored' is the time of the copy's last change. */
+int itip_copy_read(struct itip *itip, struct message_text text, int64_t stored, struct itip_copy *out);
+/* Whether the copy has one of the user's addresses in that role. Returns 1, 0 or -errno. */
+int itip_copy_names(struct itip *itip, const struct itip_copy *copy, enum itip_role role);
+
 /* ---- a client's change ---- */
 
 /* What the request's condition shows of the version that the client has edited. */
@@ -87,11 +103,6 @@ struct itip_change {
 
 /* Sets data and mails. Errors: -ESTALE, an attendee's copy from before the organizer's last update. */
 int itip_change(struct itip *itip, const struct itip_change *change);
-/*
- * Whether a colleague has moved the event into this calendar, where it was stored at that time. It could also be an
- * invitation, or an older copy for information. Returns 1, 0 or -errno.
- */
-int itip_is_destination(struct itip *itip, struct message_text event, int64_t stored);
 /*
  * Writes the quoted schedule tag (RFC 6638, 3.2.10), which stays the same when an answer arrives. Returns 0, -ENOMEM, or
  * -ENOENT for an object without an organizer.

@@ -95,7 +95,7 @@ static enum need need_decide(const struct notifying *notifying, const struct rec
 static void recipient_choose(struct notifying *notifying, struct recipient *recipient)
 {
 	if (!recipient->is_checked)
-		recipient->is_own = itip_owns(notifying->change->itip, recipient->address, ITIP_ATTENDEE);
+		recipient->is_own = itip_owns(notifying->change->itip, recipient->address);
 	recipient->is_checked = true;
 	if (!recipient->is_own)
 		notifying->chosen[notifying->n_chosen++] = recipient->address;
@@ -153,12 +153,17 @@ static void series_send(const struct notifying *notifying, const struct recipien
 	itip_outgoing_send(&outgoing);
 }
 
+/* All else is stamped later than a cancellation, whose recipient may keep an instance, or be in an invited group. */
 static void series_notify(struct notifying *notifying)
 {
-	const struct itip_revising *change = notifying->change;
+	struct itip_revising *change = notifying->change;
+	const int64_t first = change->stamp;
+	int64_t later = first;
 
 	EACH_RECIPIENT(recipient, notifying) {
 		recipient->series = need_decide(notifying, recipient, change->before->master, change->after->master);
+		if (recipient->series == NEED_CANCEL)
+			later = first + 1;
 		if (recipient->series == NEED_NOTHING || recipient->series == NEED_CANCEL)
 			continue;
 		ITIP_EACH_PART(part, change->after)
@@ -175,11 +180,15 @@ static void series_notify(struct notifying *notifying)
 			recipient->is_sent = true;
 			recipient_choose(notifying, recipient);
 		}
-		if (notifying->n_chosen && model->series == NEED_CANCEL)
+		if (notifying->n_chosen && model->series == NEED_CANCEL) {
+			notifying->stamp = first;
 			cancel_send(notifying, ITIP_MASTER);
-		else if (notifying->n_chosen)
+		} else if (notifying->n_chosen) {
+			notifying->stamp = change->stamp = later;
 			series_send(notifying, model);
+		}
 	}
+	notifying->stamp = later;
 }
 
 static bool instance_is_over(const struct itip *itip, const struct itip_part *part, int64_t id)
@@ -234,10 +243,6 @@ void itip_attendees_notify(struct itip_revising *change)
 	if (change->itip->error)
 		return;
 	series_notify(&notifying);
-	EACH_RECIPIENT(recipient, &notifying)
-		if (recipient->series == NEED_CANCEL)
-			notifying.stamp = change->stamp + 1;
-
 	ITIP_EACH_PART(part, after)
 		if (part->id != ITIP_MASTER)
 			instance_notify(&notifying, part->id);

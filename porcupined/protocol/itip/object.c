@@ -289,7 +289,7 @@ const char *itip_object_self(struct itip *itip, const struct itip_object *object
 				continue;
 			if (asked++ > CALENDAR_ATTENDEES_MAX)
 				return NULL;
-			if (itip_owns(itip, attendee->address, ITIP_ATTENDEE))
+			if (itip_owns(itip, attendee->address))
 				return attendee->address;
 		}
 	return NULL;

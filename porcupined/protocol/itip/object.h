@@ -89,7 +89,7 @@ int itip_result(const struct itip *itip);
 void *itip_take(struct itip *itip, size_t n, size_t size);
 /* Returns a copy with a NUL, or "". */
 const char *itip_keep(struct itip *itip, struct keel_buffer *text);
-bool itip_owns(struct itip *itip, const char *address, enum itip_role role);
+bool itip_owns(struct itip *itip, const char *address);
 /* Returns the DTSTAMP for a message that follows one with the given stamp. */
 int64_t itip_stamp_next(const struct itip *itip, int64_t last);
 /* Whether a time from a client's clock is within an hour of now. */

@@ -75,7 +75,7 @@ static void attendees_update(const struct itip_revising *change, struct itip_par
 			continue;
 		if (status)
 			content_set_parameter(&itip->content, attendee->line, ITIP_STATUS, status);
-		if (is_moved && attendee->answer && itip_owns(itip, attendee->address, ITIP_ATTENDEE))
+		if (is_moved && attendee->answer && itip_owns(itip, attendee->address))
 			continue;
 		if (is_moved)
 			itip_answer_set(itip, attendee, ITIP_NEEDS_ACTION, 0);
@@ -170,7 +170,7 @@ static bool object_is_answered(struct itip *itip, const struct itip_object *obje
 		ITIP_EACH_ATTENDEE(attendee, part) {
 			if (!attendee->answer || itip_is_same(attendee->address, object->organizer))
 				continue;
-			if (asked++ > CALENDAR_ATTENDEES_MAX || !itip_owns(itip, attendee->address, ITIP_ATTENDEE))
+			if (asked++ > CALENDAR_ATTENDEES_MAX || !itip_owns(itip, attendee->address))
 				return true;
 		}
 	return false;

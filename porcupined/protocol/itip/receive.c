@@ -342,7 +342,7 @@ static enum itip_outcome organizer_message_apply(struct receiving *receiving, en
 	const struct itip_object *stored = receiving->stored;
 	const char *organizer = receiving->message->organizer;
 
-	if (itip_owns(receiving->itip, organizer, ITIP_ORGANIZER))
+	if (itip_owns(receiving->itip, organizer))
 		return ITIP_OUTCOME_OWN;
 	if (!receipt->stored.len) {
 		if (method == ITIP_CANCEL)

@@ -124,10 +124,10 @@ enum itip_outcome itip_reply_apply(struct itip *itip, const struct itip_message 
 					     .may_join = receipt->is_confirmed };
 	enum itip_outcome outcome = ITIP_OUTCOME_NOT_ATTENDEE;
 
-	if (!itip_owns(itip, stored->organizer, ITIP_ORGANIZER))
+	if (!itip_owns(itip, stored->organizer))
 		return ITIP_OUTCOME_NOT_FOUND;
 	if (message->object->organizer && !itip_is_same(message->object->organizer, stored->organizer) &&
-	    !itip_owns(itip, message->object->organizer, ITIP_ORGANIZER))
+	    !itip_owns(itip, message->object->organizer))
 		return ITIP_OUTCOME_OTHER_ORGANIZER;
 	places_add(&answering);
 	ITIP_EACH_PART(part, message->object) {

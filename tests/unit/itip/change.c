@@ -359,13 +359,41 @@ START_TEST(own_title_stays_private)
 }
 END_TEST
 
-START_TEST(move_to_a_colleague)
+START_TEST(kinds_of_copies)
 {
-	const char *event = CALENDAR(EVENT(DAILY GUEST("bob") "ATTENDEE:mailto:cat@alias.test\n"));
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob"))));
+	ck_assert(copy_describe(ANN, 5).was_sent && !copy_describe(ANN, 5).is_received);
+	ck_assert(!copy_describe(BOB, 5).was_sent && copy_describe(BOB, 5).is_received);
+	ck_assert(copy_describe(ANN, 5).is_fresh && !copy_describe(ANN, 600).is_fresh);
+	ck_assert_int_eq(receive(CAT, office.mails[0], (struct itip_receipt){ .is_confirmed = true }),
+			 ITIP_OUTCOME_ADDED);
+	ck_assert(!copy_describe(CAT, 5).was_sent);
+}
+END_TEST
 
-	for (enum person person = ANN; person < PEOPLE; person++)
-		ck_assert_int_eq(is_destination(person, event, 5), person == DAN);
-	ck_assert_int_eq(is_destination(DAN, event, 600), 0);
+START_TEST(a_member_stays_one_whatever_the_client_drops)
+{
+	const struct itip_receipt proven = { .sender = "ann@x.test", .is_known = true };
+
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob") GUEST("dan"))));
+	receive(CAT, office.mails[0], proven);
+	edit(CAT, ";X-OSNC-ADDED=TRUE", "");
+	edit(ANN, "mailto:bob@", "mailto:eve@");
+	for (size_t i = 0; i < office.n_mails; i++)
+		if (strstr(office.objects[i], "METHOD:CANCEL"))
+			ck_assert_int_eq(receive(CAT, office.mails[i], proven), ITIP_OUTCOME_CANCELLED);
+	assert_has(copy(CAT), "STATUS:CANCELLED");
+}
+END_TEST
+
+/* Dan stands for a group that has Bob as a member. */
+START_TEST(a_group_replaces_its_member)
+{
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob"))));
+	sends(edit(ANN, "mailto:bob@", "mailto:dan@"), "CANCEL bob, REQUEST dan");
+	ck_assert_int_eq(receive(BOB, office.mails[1], (struct itip_receipt){ .sender = "ann@x.test" }),
+			 ITIP_OUTCOME_UPDATED);
+	assert_lacks(copy(BOB), "STATUS:CANCELLED");
 }
 END_TEST
 
@@ -393,7 +421,9 @@ int main(void)
 				       organizer_changes_to_an_alias,
 				       heir_of_the_organizer,
 				       own_title_stays_private,
-				       move_to_a_colleague };
+				       kinds_of_copies,
+				       a_member_stays_one_whatever_the_client_drops,
+				       a_group_replaces_its_member };
 
 	return office_run("itip_change", tests, KEEL_COUNT(tests));
 }

@@ -44,7 +44,7 @@ static char *text_unfold(struct message_text folded)
 }
 
 /* Each person also has an alias, such as bob@alias.test. */
-static int address_is_owned(void *own, const char *address, enum itip_role role)
+static int address_is_owned(void *own, const char *address)
 {
 	return !strncasecmp(address, own, strlen("ann@")) && !strcmp(address + strlen("ann@"), "alias.test");
 }
@@ -144,12 +144,14 @@ const char *put(enum person person, const char *text)
 	return mails_send(&itip);
 }
 
-int is_destination(enum person person, const char *text, int64_t age)
+struct itip_copy copy_describe(enum person person, int64_t age)
 {
 	KEEL_CLEANUP(itip_exit) struct itip itip;
+	struct itip_copy described;
 
 	decision_init(&itip, person);
-	return itip_is_destination(&itip, text_of(text), office.now - age);
+	ck_assert_int_eq(itip_copy_read(&itip, text_of(office.copies[person]), office.now - age, &described), 0);
+	return described;
 }
 
 const char *copy(enum person person)

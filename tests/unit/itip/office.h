@@ -43,8 +43,8 @@ const char *put(enum person person, const char *text);
 const char *edit(enum person person, const char *from, const char *to);
 /* Replaces the END:VCALENDAR by the part and that line. */
 const char *extend(enum person person, const char *part);
-/* Whether the text, stored so many seconds ago in the person's calendar, was moved there. */
-int is_destination(enum person person, const char *text, int64_t age);
+/* Of the person's copy, which has changed so many seconds ago. Only the flags are valid. */
+struct itip_copy copy_describe(enum person person, int64_t age);
 /* Unfolded, and with LF. */
 const char *copy(enum person person);
 /* The guest's PARTSTAT in each part of the person's copy, by its first letters. */
