@@ -350,6 +350,23 @@ static int destination_read(struct dav_exchange *exchange, struct resource_state
 	return RESPONDED;
 }
 
+/* A move must not take a colleague's only copy of a meeting out of that colleague's reach. */
+static int holder_keep(struct dav_exchange *exchange, const struct resource_state *from,
+		       const struct dav_collection *to, const char *uid)
+{
+	struct dav_holder before, after;
+	int ret = dav_holder_find(exchange, &from->collection, uid, &from->item, &before);
+
+	if (ret || before.kind == DAV_HOLDER_USER || !before.takes_part || before.has_other)
+		return ret;
+	ret = dav_holder_find(exchange, to, uid, &from->item, &after);
+	if (ret || dav_holder_matches(&after, &before))
+		return ret;
+	dav_refuse(exchange, STATUS_FORBIDDEN, XML_DAV "need-privileges",
+		   "This meeting is kept by %s, who may not write to the other calendar.", before.address);
+	return RESPONDED;
+}
+
 /*
  * The collections can be in different shards. The copy comes first, so a failure leaves the item twice, and loses
  * nothing. A move sends no mail.
@@ -368,6 +385,8 @@ static int move_try(struct dav_exchange *exchange, struct keel_buffer *why)
 	copy.data = from.item.data;
 	copy.len = from.item.len;
 	ret = change_prepare(exchange, &to, &copy, &facts, why);
+	if (!ret && facts.has_organizer)
+		ret = holder_keep(exchange, &from, &to.collection, facts.uid);
 	if (!ret)
 		ret = change_commit(exchange, &to, &copy, NULL);
 	if (!ret)

@@ -13,6 +13,7 @@ struct dav_holder {
 	enum { DAV_HOLDER_USER, DAV_HOLDER_OWNER, DAV_HOLDER_COLLEAGUE } kind;
 	const char *address;
 	struct dav_place home; /* a calendar of that person; a colleague has none, and so no further addresses */
+	bool takes_part; /* false for an owner who is the holder for want of another, and for the user in an own calendar */
 	bool is_organizer;
 	bool has_other; /* copy, in an own calendar; not known for the user's copy in an own calendar */
 };
@@ -33,9 +34,10 @@ struct dav_found {
 	struct dav_holder holder;
 };
 
-/* ---- schedule_holder.c: each returns 0 or -errno ---- */
+/* ---- schedule_holder.c: the results are 0 or -errno ---- */
 
 struct dav_holder dav_holder_of_user(const struct dav_exchange *exchange);
+bool dav_holder_matches(const struct dav_holder *found, const struct dav_holder *wanted);
 /* The item need not be stored yet. */
 int dav_holder_find(struct dav_exchange *exchange, const struct dav_collection *calendar, const char *uid,
 		    const struct dav_item *item, struct dav_holder *out);
@@ -44,6 +46,7 @@ struct dav_search {
 	const char *uid;
 	const struct dav_holder *holder;
 	const struct dav_place *except; /* or NULL */
+	bool is_own_only;
 	bool is_for_deletion; /* a shared calendar's copy counts only if it is fresh, but then also if it is private */
 	struct dav_found *blocker; /* if not NULL, gets another person's copy in the user's default calendar */
 };

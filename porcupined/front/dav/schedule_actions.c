@@ -42,7 +42,7 @@ static void reception_exit(struct reception *reception)
 	dav_schedule_exit(&reception->schedule);
 }
 
-/* An invitation cannot be added beside a colleague's original, so that one then takes the user's answer. */
+/* An invitation cannot be added beside a colleague's only copy, and must not change it. */
 static int event_find(struct reception *reception)
 {
 	const struct dav_holder *user = &reception->schedule.holder;
@@ -102,14 +102,6 @@ static int event_store(struct reception *reception)
 	return ret;
 }
 
-/* The removal of the user from a meeting does not end it for the organizer. */
-static bool reception_would_cancel_original(const struct reception *reception)
-{
-	const struct dav_holder *holder = &reception->found.holder;
-
-	return reception->message.method == ITIP_CANCEL && holder->kind == DAV_HOLDER_COLLEAGUE && !holder->has_other;
-}
-
 static int reception_try(struct dav_exchange *exchange, enum intent intent, struct reception *reception)
 {
 	struct itip *itip = &reception->schedule.itip;
@@ -119,8 +111,8 @@ static int reception_try(struct dav_exchange *exchange, enum intent intent, stru
 		ret = itip_message_read(itip, reception->mail, &reception->message);
 	if (!ret)
 		ret = event_find(reception);
-	if (!ret && reception_would_cancel_original(reception)) {
-		reception->receipt.outcome = ITIP_OUTCOME_APPLIED;
+	if (!ret && reception->found.holder.kind == DAV_HOLDER_COLLEAGUE && !reception->found.holder.has_other) {
+		reception->receipt.outcome = ITIP_OUTCOME_COLLEAGUES;
 		return 0;
 	}
 	if (!ret)

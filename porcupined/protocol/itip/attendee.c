@@ -45,6 +45,7 @@ static void reply_add(struct replying *replying, const struct itip_part *part, i
 		return;
 	itip_fail(itip, keel_buffer_append(&replying->replies, &reply, sizeof(reply)));
 	itip_answer_set(itip, own, own->answer, replying->stamp);
+	content_set(&itip->content, part->line, ITIP_RECIPIENT, itip->address);
 	content_set_parameter(&itip->content, content_find(part->line, "ORGANIZER"), ITIP_STATUS, ITIP_STATUS_SENT);
 }
 
@@ -90,6 +91,7 @@ static void state_keep(struct replying *replying, struct itip_part *part, const 
 	if (content_find(base->line, ITIP_RETITLED) || value_differs(part, base, "SUMMARY") ||
 	    value_differs(part, base, "LOCATION"))
 		content_set(&itip->content, part->line, ITIP_RETITLED, "TRUE");
+	itip_part_inherit(itip, part->line, base, ITIP_RECIPIENT);
 	if (!base->exchanged.stamp)
 		return;
 	itip_revision_set(itip, part->line, base->exchanged);

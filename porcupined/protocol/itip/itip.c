@@ -161,9 +161,12 @@ const char *itip_address(struct content *content, const struct content_line *lin
 	return address ? address_decode(content, address) : NULL;
 }
 
-static bool object_is_received(const struct itip_object *object)
+static const char *recipient_find(const struct itip_object *object)
 {
-	return object->n_parts && content_find(object->parts->line, ITIP_SENDER);
+	ITIP_EACH_PART(part, object)
+		if (content_find(part->line, ITIP_RECIPIENT))
+			return content_value(part->line, ITIP_RECIPIENT);
+	return NULL;
 }
 
 /* Attendees refuse a new organizer, so a change to another of the user's addresses would only cancel the event. */
@@ -190,7 +193,7 @@ static void roles_play(struct itip *itip, struct itip_object *before, struct iti
 	if (!object->organizer)
 		return;
 	/* An attendee who inherits the organizer's address still has only a copy. */
-	if (!object_is_received(before) && itip_owns(itip, object->organizer))
+	if (!recipient_find(before) && itip_owns(itip, object->organizer))
 		itip_organizer_change(itip, before, after, change->basis);
 	else
 		itip_attendee_change(itip, before, after, change);
@@ -213,19 +216,18 @@ int itip_copy_read(struct itip *itip, struct message_text text, int64_t stored, 
 		return -ENOMEM;
 	itip_object_read(itip, text, object);
 	*out = (struct itip_copy){ .organizer = object->organizer,
-				   .is_received = object_is_received(object),
+				   .recipient = recipient_find(object),
 				   .is_fresh = stored >= itip->now - MOVE_SECONDS,
 				   .object = object };
-	out->was_sent = out->organizer && !out->is_received && object_was_sent(itip, object);
+	out->was_sent = out->organizer && !out->recipient && object_was_sent(itip, object);
 	return itip->error < 0 ? itip->error : 0;
 }
 
-int itip_copy_names(struct itip *itip, const struct itip_copy *copy, enum itip_role role)
+int itip_copy_lists_user(struct itip *itip, const struct itip_copy *copy)
 {
-	const bool is_named = role == ITIP_ORGANIZER ? itip_owns(itip, copy->organizer)
-						     : itip_object_self(itip, copy->object) != NULL;
+	const bool is_listed = itip_object_self(itip, copy->object);
 
-	return itip->error < 0 ? itip->error : is_named;
+	return itip->error < 0 ? itip->error : is_listed;
 }
 
 int itip_change(struct itip *itip, const struct itip_change *change)

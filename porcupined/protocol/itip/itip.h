@@ -43,8 +43,6 @@ struct itip_mail {
 	struct keel_buffer text;
 };
 
-enum itip_role { ITIP_ORGANIZER, ITIP_ATTENDEE };
-
 /* For one decision. Set the first members and zero the rest. All inputs must outlast it, and it must not move. */
 struct itip {
 	int64_t now;
@@ -75,7 +73,7 @@ const char *itip_address(struct content *content, const struct content_line *lin
 /* Lasts as long as the struct itip. */
 struct itip_copy {
 	const char *organizer; /* or NULL */
-	bool is_received;      /* as an invitation */
+	const char *recipient; /* who has received or answered it as an invitation, or NULL */
 	bool was_sent;         /* from this copy, or from one that it was made from */
 	bool is_fresh;         /* a client may be about to delete the copy that it was made from */
 	struct itip_object *object;
@@ -83,8 +81,8 @@ struct itip_copy {
 
 /* 'stored' is the time of the copy's last change. */
 int itip_copy_read(struct itip *itip, struct message_text text, int64_t stored, struct itip_copy *out);
-/* Whether the copy has one of the user's addresses in that role. Returns 1, 0 or -errno. */
-int itip_copy_names(struct itip *itip, const struct itip_copy *copy, enum itip_role role);
+/* Whether the user is among the attendees. Returns 1, 0 or -errno. */
+int itip_copy_lists_user(struct itip *itip, const struct itip_copy *copy);
 
 /* ---- a client's change ---- */
 
@@ -148,6 +146,7 @@ int itip_message_read(struct itip *itip, struct message_text mail, struct itip_m
 	X(OUTDATED, "outdated", "no change: the calendar has a later version") \
 	X(NOT_FOUND, "foreign", "no change: the user organizes no such event") \
 	X(OWN, "foreign", "no change: the user is the organizer") \
+	X(COLLEAGUES, "foreign", "no change: the calendar has a colleague's copy of the event") \
 	X(OTHER_ORGANIZER, "foreign", "no change: the stored event does not have this organizer") \
 	X(UNPROVEN, "foreign", "no change: the sender is not proven") \
 	X(UNKNOWN_SENDER, "foreign", "no change: the sender is neither a colleague nor known to the user") \

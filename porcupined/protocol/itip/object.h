@@ -14,12 +14,13 @@
 
 /* The server's own state in a stored object. No message carries it, in either direction. */
 #define ITIP_PRIVATE "X-OSNC-"
-#define ITIP_REVISION ITIP_PRIVATE "REVISION" /* struct itip_revision; clients rewrite SEQUENCE and DTSTAMP */
-#define ITIP_SENDER ITIP_PRIVATE "SENDER"     /* the proven sender of the first invitation */
-#define ITIP_DERIVED ITIP_PRIVATE "DERIVED"   /* marks an override that exists only to hold answers */
-#define ITIP_RETITLED ITIP_PRIVATE "RETITLED" /* the attendee has edited the title or the place */
-#define ITIP_STAMP ITIP_PRIVATE "STAMP"       /* parameter of ATTENDEE: the DTSTAMP of the last reply */
-#define ITIP_ADDED ITIP_PRIVATE "ADDED"       /* parameter of an ATTENDEE that the invitation lacked */
+#define ITIP_REVISION ITIP_PRIVATE "REVISION"   /* struct itip_revision; clients rewrite SEQUENCE and DTSTAMP */
+#define ITIP_SENDER ITIP_PRIVATE "SENDER"       /* the proven sender of the first invitation */
+#define ITIP_RECIPIENT ITIP_PRIVATE "RECIPIENT" /* the attendee whose copy this is */
+#define ITIP_DERIVED ITIP_PRIVATE "DERIVED"     /* marks an override that exists only to hold answers */
+#define ITIP_RETITLED ITIP_PRIVATE "RETITLED"   /* the attendee has edited the title or the place */
+#define ITIP_STAMP ITIP_PRIVATE "STAMP"         /* parameter of ATTENDEE: the DTSTAMP of the last reply */
+#define ITIP_ADDED ITIP_PRIVATE "ADDED"         /* parameter of an ATTENDEE that the invitation lacked */
 
 /* RFC 6638, 3.2.9 */
 #define ITIP_STATUS "SCHEDULE-STATUS"

@@ -194,6 +194,7 @@ static void parts_finish(const struct itip_revising *change, bool has_sent)
 	ITIP_EACH_PART(part, change->after) {
 		/* The user may have made this event from a duplicate of an invitation. */
 		content_remove_all(part->line, ITIP_SENDER);
+		content_remove_all(part->line, ITIP_RECIPIENT);
 		if (has_sent && part->written.sequence != change->sequence)
 			itip_sequence_set(content, part->line, change->sequence);
 		if (has_sent) {

@@ -112,6 +112,7 @@ static void personal_lines_keep(const struct receiving *receiving, struct conten
 static void state_set(const struct receiving *receiving, struct content_line *line, struct itip_revision revision)
 {
 	itip_revision_set(receiving->itip, line, revision);
+	content_set(&receiving->itip->content, line, ITIP_RECIPIENT, receiving->itip->address);
 	if (receiving->first_sender)
 		content_set(&receiving->itip->content, line, ITIP_SENDER, receiving->first_sender);
 }

@@ -340,10 +340,10 @@ END_TEST
 START_TEST(heir_of_the_organizer)
 {
 	put(BOB, CALENDAR("BEGIN:VEVENT\nUID:u\nORGANIZER:mailto:bob@alias.test\n" DAILY
-			  "X-OSNC-SENDER:bob@alias.test\n" GUEST("cat") "END:VEVENT\n"));
-	assert_lacks(copy(BOB), "X-OSNC-SENDER");
+			  "X-OSNC-RECIPIENT:bob@alias.test\n" GUEST("cat") "END:VEVENT\n"));
+	assert_lacks(copy(BOB), "X-OSNC-RECIPIENT");
 	office.copies[BOB] = (char[]){ CALENDAR("BEGIN:VEVENT\nUID:u\nORGANIZER:mailto:bob@alias.test\n" DAILY
-						"X-OSNC-SENDER:bob@alias.test\n" GUEST("cat") "END:VEVENT\n") };
+						"X-OSNC-RECIPIENT:bob@alias.test\n" GUEST("cat") "END:VEVENT\n") };
 	ck_assert_str_eq(put(BOB, NULL), "");
 }
 END_TEST
@@ -362,12 +362,14 @@ END_TEST
 START_TEST(kinds_of_copies)
 {
 	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob"))));
-	ck_assert(copy_describe(ANN, 5).was_sent && !copy_describe(ANN, 5).is_received);
-	ck_assert(!copy_describe(BOB, 5).was_sent && copy_describe(BOB, 5).is_received);
+	ck_assert(copy_describe(ANN, 5).was_sent && !copy_describe(ANN, 5).recipient);
+	ck_assert(!copy_describe(BOB, 5).was_sent && copy_describe(BOB, 5).recipient);
 	ck_assert(copy_describe(ANN, 5).is_fresh && !copy_describe(ANN, 600).is_fresh);
 	ck_assert_int_eq(receive(CAT, office.mails[0], (struct itip_receipt){ .is_confirmed = true }),
 			 ITIP_OUTCOME_ADDED);
 	ck_assert(!copy_describe(CAT, 5).was_sent);
+	edit(BOB, "X-OSNC-RECIPIENT:bob@x.test\n", "");
+	assert_has(copy(BOB), "X-OSNC-RECIPIENT:bob@x.test");
 }
 END_TEST
 

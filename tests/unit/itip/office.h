@@ -43,7 +43,7 @@ const char *put(enum person person, const char *text);
 const char *edit(enum person person, const char *from, const char *to);
 /* Replaces the END:VCALENDAR by the part and that line. */
 const char *extend(enum person person, const char *part);
-/* Of the person's copy, which has changed so many seconds ago. Only the flags are valid. */
+/* Of the person's copy, which has changed so many seconds ago. Its pointers are only to be compared with NULL. */
 struct itip_copy copy_describe(enum person person, int64_t age);
 /* Unfolded, and with LF. */
 const char *copy(enum person person);
