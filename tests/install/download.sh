@@ -19,7 +19,8 @@ stage_deb_mail() {
 	echo "tools/setup deb-mail has installed $((after - before)) packages"
 	TIMEFORMAT='make deb-mail has taken %U + %S CPU seconds'
 	time tree_run builder 'cd /srv/source && umask 077 && TZ=Asia/Tokyo LANG=C make deb-mail'
-	expect 'the packages of make deb-mail' 'osnc-doc porcupined porcupined-dbgsym porcupined-mta porcupined-webmail' \
+	expect 'the packages of make deb-mail' \
+		'osnc-doc porcupined porcupined-clamav porcupined-dbgsym porcupined-mta porcupined-webmail' \
 		"$(find "$work/builder/srv/source/build/deb" -name '*.deb' -printf '%f\n' | sed 's/_.*//' | sort | xargs)"
 	for package in "$work"/builder/srv/source/build/deb/*.deb; do
 		cmp "$package" "$work/release/pool/$suite/${package##*/}" || fail "two builds of ${package##*/} differ"

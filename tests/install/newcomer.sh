@@ -9,10 +9,10 @@ stage_newcomer_system() {
 	rm -rf --one-file-system -- "$root" "$mirrored"
 	tree_prepare newcomer
 	mkdir -p "$root"/srv/{packages,mirror/partial}
-	cp "$work/release/pool/$suite"/porcupined{_*_amd64,-webmail_*}.deb "$root/srv/packages"
+	cp "$work/release/pool/$suite"/porcupined{_*_amd64,-webmail_*,-clamav_*}.deb "$root/srv/packages"
 	tree_run newcomer 'tools/setup bare-server
 		apt-get -q -y -o Dir::Cache::archives=/srv/mirror -o APT::Sandbox::User=root --download-only install \
-			ca-certificates curl swaks /srv/packages/*.deb
+			swaks /srv/packages/*.deb
 		apt-get clean'
 	mv "$root/srv/mirror" "$mirrored"
 	rm -rf "$mirrored"/{partial,porcupined*} "${root:?}"/{srv/*,var/lib/apt/lists/*,etc/{hostname,apt/apt.conf.d/50host}}

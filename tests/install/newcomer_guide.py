@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Follows the whole mail guide on three fresh machines, and checks each section's result with clients from outside.
 
-The commands run as printed, except for the release's URL, the tokens, and Pebble in the place of Let's Encrypt.
+The commands run as printed, except for the release's URL, the tokens, and Pebble in the place of Let's Encrypt. A local
+signature file stands for ClamAV's download.
 
 usage: newcomer_guide.py TREE RELEASE MIRROR
 """
 import contextlib
+import datetime
 import functools
 import http.client
 import http.server
@@ -19,8 +21,10 @@ import sys
 import tempfile
 import threading
 
+import caldav
 import dkim
 
+from clamav import EICAR, OFFLINE, SIGNATURES
 from container import Lan, Machine, machine_kill
 from osnc import TOP, dns, first_steps, guide, sink
 from osnc.junk import junk_text, wanted_text
@@ -34,6 +38,20 @@ ANNA, CAROL = "anna@example.org", "carol@example.net"
 SHARED, WEBMAIL = "post.example.org", "https://webmail.example.org/"
 SHARED_NAMES = SHARED, "webmail.example.org"
 EXAMPLES = 25
+COMMANDS_MAX = 30  # on all three machines together
+EVENT = """BEGIN:VCALENDAR
+VERSION:2.0
+PRODID:-//example//EN
+BEGIN:VEVENT
+UID:{0}
+DTSTAMP:20300101T000000Z
+DTSTART;TZID=Europe/Berlin:20300107T090000
+DURATION:PT1H
+RRULE:FREQ=WEEKLY
+SUMMARY:{0}
+END:VEVENT
+END:VCALENDAR
+"""
 
 
 class Downloads(http.server.SimpleHTTPRequestHandler):
@@ -62,6 +80,7 @@ class Site(Lan):
 		super().__init__(tree, "192.0.2")
 		self.enter_context(self.outside.entered())
 		self.machines, self.followed, self.password, self.numbers = {}, set(), "", itertools.count()
+		self.commands, self.events = 0, set()
 		self.scratch = scratch = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
 		address = self.outside.address
 		(scratch / "resolv.conf").write_text(f"nameserver {address}\n")
@@ -79,26 +98,32 @@ class Site(Lan):
 		self.callback(self.pebble.close)
 		self.trust = ssl.create_default_context(cafile=self.pebble.root_file)
 
-	def machine_install(self, name):
+	def machine_install(self, name, is_server=True):
 		machine = self.machines[name] = Machine(self, name, is_fresh=True)
 		self.names.zone[".".join(machine.address.split(".")[::-1]) + ".in-addr.arpa"] = [("PTR", machine.name)]
 		authorities = machine.file("/usr/local/share/ca-certificates")
 		authorities.mkdir(parents=True)
 		for path in map(pathlib.Path, (self.pebble.ca_file, self.pebble.root_file)):
 			(authorities / f"{path.stem}.crt").write_text(path.read_text())
-		machine.run("exec 2>&1; test ! -e /usr/bin/curl")
-		self.follow(SECTIONS["Installation"], name)
+		machine.run(f"exec 2>&1; cd /root; test ! -e /usr/bin/curl; {OFFLINE}")
+		repository, packages = SECTIONS["Installation"].split("\nThen install ")
+		self.follow(repository + packages if is_server else repository, name)
 		return machine
 
 	def follow(self, text, name="mail"):
 		"""Runs each block on the machine that it names, and returns the last one's shell."""
 		for named, block, output in BLOCK.findall(text):
 			self.followed.add((named, block, output))
-			block = block.replace("letsencrypt", self.pebble.url).replace("=URL", "=http://download.example.net/osnc")
+			block = block.replace("letsencrypt", self.pebble.url).replace("URL", "http://download.example.net/osnc")
+			self.commands += len(block.replace("\\\n", "").splitlines())
 			print(f"{named or name}# {block}", end="", flush=True)
 			machine = self.machines[named or name]
 			if block.startswith("porcupinectl domain check"):  # the guide says to repeat it
 				wait_for("a passed check", functools.partial(self.check_passes, machine, block), interval=2)
+			elif "EICAR" in block:  # the first command fails at first, and the second always
+				enable, send = block.split("\n", 1)
+				wait_for("the scanner", lambda: "is enabled" in machine.run(f"{enable} || true"), interval=1)
+				machine.run(f"! {send}")
 			else:
 				self.block_run(machine, block)
 			# The one warning is about this resolver, which has no DNSSEC.
@@ -155,6 +180,23 @@ class Site(Lan):
 				"--to", CAROL], check=True)
 		self.departure_check()
 
+	def virus_check(self, server):
+		"""The scanner may be starting."""
+		command = ["swaks", "--server", server, "--helo", "mx.example.net", "--from", CAROL, "--to", ANNA, "--attach", "@-"]
+		wait_for("the refusal", lambda: b"550 5.7.1 Refused by the virus scanner" in subprocess.run(
+			command, input=EICAR, stdout=subprocess.PIPE, check=False).stdout, interval=1)
+
+	def calendar_check(self, server):
+		"""Stores a weekly event there, and finds all events so far in a later week."""
+		with caldav.DAVClient(f"https://{server}/dav/", username=ANNA, password=self.password,
+				      ssl_verify_cert=self.pebble.root_file) as client:
+			calendar = client.principal().calendars()[0]
+			self.events.add(uid := f"meeting-{next(self.numbers)}")
+			calendar.save_event(EVENT.format(uid))
+			start = datetime.datetime(2030, 7, 1, 7, tzinfo=datetime.timezone.utc)  # 9:00 in Berlin's summer
+			found = calendar.date_search(start, start + datetime.timedelta(minutes=30), expand=False)
+			assert {re.search(r"^UID:(\S+)", event.data, re.M)[1] for event in found} == self.events
+
 	def webmail_check(self, server):
 		with contextlib.closing(Browser(self.trust, server.address)) as reader:
 			reader.login(ANNA, self.password)
@@ -175,7 +217,12 @@ class Site(Lan):
 
 def installation(site):
 	first = site.machine_install("mail")
-	first.run("systemctl is-active porcupined")
+	first.run("systemctl is-active porcupined; sed 's/^suites=.*/suites=buster/' add-repository >other")
+	sources = first.file("/etc/apt/sources.list.d/osnc.list").read_text()
+	for arguments, cause in (("add-repository URL", "is not the URL"), ("add-repository 'file:///a b'", "has a space"),
+				 ("other file:///srv", "has packages for buster")):
+		assert cause in first.run(f"! sh {arguments}")
+	assert first.file("/etc/apt/sources.list.d/osnc.list").read_text() == sources
 
 
 def first_mail(site):
@@ -184,6 +231,7 @@ def first_mail(site):
 	site.password = first_steps.printed(first.host, "Password:")
 	first.run(f"export SWAKS_OPT_auth_password={site.password}")
 	site.follow(after)
+	first.run("unset SWAKS_OPT_auth_password")
 	site.departure_check()
 	site.mail_check(first.name)
 
@@ -193,10 +241,24 @@ def accounts(site):
 	site.arrival_wait("mail.example.org", site.deliver("mail.example.org", recipient="info@example.org"))
 
 
+def calendar(site):
+	assert "`https://mail.example.org/dav/`" in SECTIONS["Calendars and contacts"]
+	site.calendar_check("mail.example.org")
+
+
 def webmail(site):
 	site.follow(site.section_follow("Webmail"))
 	site.webmail_check(site.machines["mail"])
 	assert not site.machines["mail"].run("find /usr/bin -regex '.*/\\(.*-\\)?\\(cc\\|gcc\\|clang\\|make\\)\\(-[0-9]+\\)?'")
+
+
+def scanner(site):
+	first = site.machines["mail"]
+	assert "downloaded the signatures" in first.run("! porcupinectl scanner enable")
+	first.run(SIGNATURES)
+	site.follow(SECTIONS["Virus scanner"])
+	site.virus_check(first.name)
+	site.mail_check(first.name)
 
 
 def junk(site):
@@ -228,8 +290,12 @@ def second_server(site):
 	site.names.zone[SHARED] = [("A", machine.address) for machine in site.machines.values()]
 	site.follow(site.section_follow("A second server"))
 	assert ("MX", 10, second.name) in site.names.zone["example.org"]
+	assert not site.deliver(second.name), "a server without signatures accepts mail"
+	second.run(SIGNATURES)
+	site.virus_check(second.name)
 	for server in second.name, SHARED:
 		site.mail_check(server)
+		site.calendar_check(server)
 	assert site.messages(second.name) == site.messages("mail.example.org")
 	site.arrival_wait(second.name, site.deliver(second.name, junk_text(101)), "Junk")
 	site.webmail_check(second)
@@ -237,7 +303,7 @@ def second_server(site):
 
 
 def tiebreaker(site):
-	site.machine_install("arbiter")
+	site.machine_install("arbiter", is_server=False)
 	site.follow(SECTIONS["A tiebreaker"])
 	assert site.machines["mail"].ask("cluster status")["survives"] == 1
 
@@ -248,6 +314,8 @@ def failures(site):
 		mark = wait_for("a delivery", lambda: site.deliver(survivor.name), interval=1)
 		site.arrival_wait(SHARED, mark)
 		site.mail_check(survivor.name)
+		site.calendar_check(survivor.name)
+		site.virus_check(survivor.name)
 		site.webmail_check(survivor)
 		victim.boot()
 		wait_for("a healthy cluster", lambda: victim.ask("cluster status").get("healthy"), interval=1)
@@ -255,7 +323,8 @@ def failures(site):
 		site.webmail_check(victim)
 
 
-STEPS = installation, first_mail, accounts, webmail, junk, backup, second_server, tiebreaker, failures
+STEPS = (installation, first_mail, accounts, calendar, webmail, scanner, junk, backup, second_server, tiebreaker,
+	 failures)
 
 if __name__ == "__main__":
 	with Site(*sys.argv[1:]) as site:
@@ -265,3 +334,5 @@ if __name__ == "__main__":
 			site.health_wait()
 		skipped = [heading for heading, text in SECTIONS.items() if set(BLOCK.findall(text)) - site.followed]
 		assert not skipped, f"sections with commands that have not run: {skipped}"
+		print(f"the guide has taken {site.commands} commands")
+		assert site.commands <= COMMANDS_MAX

@@ -11,7 +11,7 @@ stage_scanner_system() {
 	tree_run scanner 'tools/setup bare-server'
 	repository_add scanner
 	tree_run scanner 'apt-get -q install swaks
-		apt-get -q --download-only install porcupined clamav-daemon clamav-milter clamdscan'
+		apt-get -q --download-only install porcupined-clamav'
 	rm -rf "${root:?}"/srv/osnc/*
 	rm -f "$root/etc/hostname"
 }

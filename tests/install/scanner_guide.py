@@ -5,7 +5,6 @@ usage: scanner_guide.py TREE
 """
 import base64
 import contextlib
-import hashlib
 import imaplib
 import io
 import os
@@ -14,29 +13,18 @@ import smtplib
 import sys
 import zipfile
 
+from clamav import EICAR, OFFLINE, SIGNATURES
 from container import Lan, Machine
 from osnc import TOP, guide
 from osnc.wait import wait_for
 
 SECTIONS = guide.sections_read(f"{TOP}/Documentation/guide/filtering.md")
 BLOCKS = re.findall(r"^```sh\n.*?^```\n(?:\n```output\n.*?^```$)?", SECTIONS["Virus scanner"], re.M | re.S)
-UNIT, INSTALL, START, STORE, TRY = BLOCKS
-EICAR = re.search(r"'(X5O.*)'", TRY)[1].encode()
+INSTALL, ENABLE, TRY = BLOCKS
 ANNA, BEN, STRANGER = "anna@example.org", "ben@example.org", "zoe@client.example"
 MIB = 1 << 20
 LARGEST = 50 * MIB * 57 // 78 - 8192  # an attachment whose Base64 nearly fills smtp.message_size
 REFUSED = "550 5.7.1 Refused by the virus scanner: "
-# freshclam's units never run. The scanner's units want files with the names of the official signatures.
-OFFLINE = """
-for unit in clamav-freshclam{,-once}.service; do
-	mkdir /etc/systemd/system/$unit.d
-	printf '%s\\n' [Unit] ConditionPathExists=/nonexistent >/etc/systemd/system/$unit.d/offline.conf
-done
-"""
-SIGNATURES = f"""
-echo {hashlib.md5(EICAR).hexdigest()}:{len(EICAR)}:Eicar >/var/lib/clamav/local.hdb
-touch /var/lib/clamav/{{main,daily}}.inc
-"""
 STALL = """echo 'milter.message_timeout = "1s";' >>/etc/porcupine/porcupined.conf
 systemctl reload porcupined
 systemctl kill -s STOP clamav-daemon"""
@@ -106,24 +94,24 @@ def problem_is_reported(server, pattern):
 
 
 def site_create(site):
-	"""The second server has ClamAV's packages, but at first no signatures."""
+	"""The first server gets its signatures after the package, and the second before it."""
 	first, second = site.server_create("mail1"), site.server_create("mail2")
 	first.host.blocks_follow(SECTIONS[None])
 	first.run("porcupinectl cluster init; porcupinectl cluster set problems.delay 2s")
 	site.block_run(first, "porcupinectl cluster token")
 	site.block_run(second, "porcupinectl cluster join mail1.example.org:7025 TOKEN")
-	first.host.blocks_follow(UNIT + INSTALL)
+	first.host.blocks_follow(INSTALL)
 	first.run(SIGNATURES)
-	first.host.blocks_follow(START)
 
-	store = STORE.splitlines()[1]
-	assert re.search("on mail2.*cannot connect", refusal(first, store))
-	second.host.blocks_follow(UNIT + INSTALL)
-	assert "on mail2" in (printed := refusal(first, store)) and "on mail1" not in printed
-	second.run(SIGNATURES)
-	second.host.blocks_follow(START)
-	wait_for("both milters", lambda: "cannot set" not in first.run(f"{store} 2>&1 || true"), interval=1)
-	first.host.blocks_follow(STORE)
+	enable = ENABLE.splitlines()[1]
+	assert re.search("on mail2.*cannot connect", refusal(first, enable))
+	# The package must also take over a ClamAV that runs with Debian's settings.
+	second.run("apt install clamav-daemon clamav-milter >/run/apt.log")
+	wait_for("the first scanner", lambda: "on mail1" not in refusal(first, enable), interval=1)
+	assert "on mail2" in refusal(first, enable)
+	second.run(f"{SIGNATURES}systemctl start clamav-daemon")
+	second.host.blocks_follow(INSTALL)
+	wait_for("both scanners", lambda: "cannot set" not in first.run(f"{enable} 2>&1 || true"), interval=1)
 	for server in first, second:
 		server.host.blocks_follow(TRY)
 		assert not server.run("journalctl -q -u clamav-freshclam -t freshclam; cat /var/log/clamav/freshclam.log")
@@ -177,9 +165,8 @@ def failures_check(site, first, second):
 def persistence_check(site, server):
 	"""The scripts of ClamAV's packages rewrite its settings at each upgrade."""
 	server.run("apt-get install --reinstall clamav-daemon clamav-milter >/run/apt.log")
-	server.run("systemctl is-enabled clamav-freshclam")
 	server.boot()
-	server.run("cd /root")
+	server.run("cd /root; systemctl show -P ConditionTimestamp clamav-freshclam | grep .")
 	wait_for("the scanner after a boot", lambda: mail_is_scanned(site, server), interval=1)
 	sizes_check(site, server, BEN)
 	limits_check(site, server)
@@ -194,6 +181,7 @@ if __name__ == "__main__":
 	with Site(sys.argv[1]) as site:
 		first, second = site_create(site)
 		sizes_check(site, first, None)
+		site.expect("a ClamAV that ran before the package", REFUSED, second, archive(*(b"%9d" % n for n in range(10001))))
 		failures_check(site, first, second)
 		persistence_check(site, second)
 		site.expect("a user", REFUSED, first, EICAR, login=BEN)

@@ -95,6 +95,20 @@ int show_restore(json_t *answer, FILE *out);
 /* Writes the answer's "links", if it has any, to their file, and replaces them with their number. Returns an exit status. */
 int reset_links_save(json_t *answer, FILE *out);
 
+/* hostname.c */
+/* A new host name in the node's settings file. Initialize 'global'. */
+struct hostname_change {
+	const struct global *global;
+	int status;   /* of ask_daemon() */
+	bool is_kept; /* set by the caller once its command has succeeded */
+	bool is_written;
+	struct keel_buffer original;
+};
+/* Returns true if the node has that name. Otherwise 'status' is set, or *answer is a refusal. */
+bool hostname_change_apply(struct hostname_change *change, const char *name, json_t **answer);
+/* Restores the file, unless the change is kept. */
+void hostname_change_exit(struct hostname_change *change);
+
 /* join.c */
 /* Returns true, after a message, if the cluster's status shows that this node lacks the space to complete its join. */
 bool join_lacks_space(json_t *status);

@@ -412,6 +412,23 @@ static int answer_show(const struct global *global, bool generates, json_t *answ
 	return status;
 }
 
+/* A node keeps the name of --hostname only if the command succeeds. */
+static int command_ask_renamed(const struct global *global, const char *hostname, struct listing *listing,
+			       json_t *request, json_t **answer)
+{
+	KEEL_CLEANUP(hostname_change_exit) struct hostname_change change = { .global = global };
+
+	if (!hostname || global->store)
+		return command_ask(global, listing, request, answer);
+	if (!hostname_change_apply(&change, hostname, answer))
+		return change.status;
+	json_decref(keel_take(*answer));
+	change.status = command_ask(global, listing, request, answer);
+	/* A node that has not answered may have joined under its new name. */
+	change.is_kept = change.status || answer_is_good(*answer);
+	return change.status;
+}
+
 static int command_run(const struct global *global, const struct given *given, char **operands, struct listing *listing,
 		       json_t **answer)
 {
@@ -432,7 +449,7 @@ static int command_run(const struct global *global, const struct given *given, c
 		return failure_report(EXIT_USAGE, ret, "%s", strerror(-ret));
 	has_steps = ret > 0;
 	listing_init(listing, global->command, global->json, request);
-	status = command_ask(global, listing, request, answer);
+	status = command_ask_renamed(global, member_text(local, "hostname"), listing, request, answer);
 	if (!status && answer_is_good(*answer) && has_steps)
 		status = backup_steps_run(global, local, request, answer);
 	if (!status && answer_is_good(*answer))

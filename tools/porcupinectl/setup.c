@@ -64,9 +64,8 @@ static bool host_check(struct setup *setup)
 	if (!address_domain(hostname, domain) && strchr(domain, '.'))
 		return true;
 	json_decref(setup->answer);
-	setup->answer = refusal_new(-EINVAL, NULL,
-				    "%s is not a full host name: set hostname = \"mail.%s\"; in porcupined.conf",
-				    hostname, setup->domain);
+	setup->answer = refusal_new(-EINVAL, NULL, "%s is not a full host name: add --hostname=mail.%s", hostname,
+				    setup->domain);
 	return false;
 }
 

@@ -173,8 +173,8 @@ class Tables:
 
 	def command_add(self, entry: Entry) -> None:
 		verb = self.verbs.get(entry.name("verb") or entry.get("uses"))
-		if not verb and not entry.get("prepare"):
-			entry.fail("a command needs 'verb', 'uses' with an earlier verb, or 'prepare'")
+		if not verb and not entry.get("prepare") and not entry.get("perform"):
+			entry.fail("a command needs 'verb', 'uses' with an earlier verb, 'prepare' or 'perform'")
 		command = Command(entry, self.groups[-1], verb)
 		if command.words in self.commands:
 			entry.fail(f"the command {command.words} exists")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 set -euo pipefail
-# The mail guide's "Installation" on a system without a compiler. apt refuses a release whose files were changed.
+# The installation guide's "Packages" on a system without a compiler. apt refuses a release whose files were changed.
 
 # commands_print PAGE HEADING: the first block of commands in that section
 commands_print() {
@@ -9,8 +9,8 @@ commands_print() {
 }
 
 guide_follow() {
-	commands_print mail.md Installation | sed 's,^release=.*,release=http://127.0.0.1:8000,' >"$TMPDIR/commands"
-	(umask 027 && DEBIAN_FRONTEND=noninteractive bash -ex "$TMPDIR/commands")
+	commands_print install.md Packages | sed 's,URL,http://127.0.0.1:8000,' >"$TMPDIR/commands"
+	(cd "$TMPDIR" && umask 027 && DEBIAN_FRONTEND=noninteractive bash -ex "$TMPDIR/commands")
 }
 
 # change_check FILE ERROR COMMAND...: with one byte of FILE changed, COMMAND fails with that error
@@ -33,7 +33,7 @@ job_first_boot() {
 	local suite
 	suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
 	expect 'the repository in both guides' "$(commands_print install.md Packages | sed '$d')" \
-		"$(commands_print mail.md Installation | sed '$d')"
+		"$(commands_print mail.md Installation)"
 	server_start
 	change_check "release/dists/$suite/InRelease" 'BADSIG|is not signed' guide_follow
 	change_check "release/pool/$suite"/porcupined_*_amd64.deb 'Hash Sum mismatch' guide_follow

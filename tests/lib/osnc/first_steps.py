@@ -35,7 +35,7 @@ def steps_read(page):
 	"""Returns the text before and after the records are published."""
 	section = guide.sections_read(page)["First steps"]
 	commands = "".join(re.findall(r"^```sh\n(.*?)^```$", section, re.M | re.S)).replace("\\\n", "").splitlines()
-	assert len(commands) <= 5 and not re.search("[;&|]", re.sub("'.*?'", "", "".join(commands))), commands
+	assert len(commands) <= 4 and not re.search("[;&|]", re.sub("'.*?'", "", "".join(commands))), commands
 	return section.split("\nPublish ")
 
 
