@@ -31,6 +31,7 @@ enum dav_op {
 	DAV_OWNS,
 	DAV_COLLEAGUE,
 	DAV_STAKE,
+	DAV_WRITER_OWNS,
 	DAV_OPS
 };
 
@@ -48,7 +49,7 @@ struct dav_request {
 	enum dav_op op;
 	struct dav_place place;
 	const char *text;    /* a token, a UID, or an address */
-	const uint8_t *data; /* a description; or the names of DAV_READ or the UID of DAV_STAKE, each with a NUL */
+	const uint8_t *data; /* a description; or texts with a NUL each: names, a UID, or a second address */
 	size_t len;
 	uint64_t expected; /* of DAV_DESCRIBE */
 	int64_t start, end;

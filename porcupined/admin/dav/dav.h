@@ -85,6 +85,9 @@ void dav_organisation_exit(struct dav_organisation *organisation);
 
 /* For the person to whom the address leads. The user needs write access. Returns an enum dav_stake or -errno. */
 int dav_stake_find(const struct dav_user *user, const struct dav_place *place, const char *address, const char *uid);
+/* Whether both addresses lead to one person, who may write there. The user needs that access too. 1, 0 or -errno. */
+int dav_writer_owns(const struct dav_user *user, const struct dav_place *place, const char *writer,
+		    const char *address);
 
 /* ---- addresses.c ---- */
 

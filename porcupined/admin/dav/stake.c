@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Whether the copy of a meeting in a calendar can be the one that another person keeps. */
+/* What a writer of a calendar may learn of its other writers, in order to tell whose a meeting is. */
 #include <errno.h>
 
 #include "porcupined/admin/dav/dav.h"
@@ -59,4 +59,18 @@ int dav_stake_find(const struct dav_user *user, const struct dav_place *place, c
 	if (ret < 0)
 		return ret;
 	return ret ? DAV_STAKE_SECOND : DAV_STAKE_ONLY;
+}
+
+int dav_writer_owns(const struct dav_user *user, const struct dav_place *place, const char *writer, const char *address)
+{
+	struct store_account person, found;
+	struct store_id mailbox;
+	int ret = person_may_write(user, place, writer, &person, &mailbox);
+
+	if (ret <= 0)
+		return ret;
+	ret = dav_address_find(user->admin->mail, address, &found);
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	return account_is_same(&found, &person);
 }

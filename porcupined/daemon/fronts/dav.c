@@ -96,13 +96,26 @@ static int colleague_run(struct operation *operation)
 	return !ret && !operation->job->call.reply.len ? -ENOENT : ret;
 }
 
+/* Returns NULL unless the request's data is a text. */
+static const char *data_text(const struct dav_request *request)
+{
+	return request->len && !request->data[request->len - 1] ? (const char *)request->data : NULL;
+}
+
 static int stake_run(struct operation *operation)
 {
 	const struct dav_request *request = operation->request;
+	const char *uid = data_text(request);
 
-	if (!request->len || request->data[request->len - 1])
-		return -EINVAL;
-	return dav_stake_find(&operation->user, &request->place, request->text ?: "", (const char *)request->data);
+	return uid ? dav_stake_find(&operation->user, &request->place, request->text ?: "", uid) : -EINVAL;
+}
+
+static int writer_owns_run(struct operation *operation)
+{
+	const struct dav_request *request = operation->request;
+	const char *address = data_text(request);
+
+	return address ? dav_writer_owns(&operation->user, &request->place, request->text ?: "", address) : -EINVAL;
 }
 
 /* ---- collections ---- */
@@ -314,7 +327,7 @@ static int (*const runs[DAV_OPS])(struct operation *operation) = {
 	[DAV_CREATE] = create_run,       [DAV_REMOVE] = remove_run,       [DAV_DESCRIBE] = describe_run,
 	[DAV_SYNC] = sync_run,           [DAV_SELECT] = select_run,       [DAV_READ] = read_run,
 	[DAV_CHANGE] = change_run,       [DAV_ADDRESSES] = addresses_run, [DAV_OWNS] = owns_run,
-	[DAV_COLLEAGUE] = colleague_run, [DAV_STAKE] = stake_run,
+	[DAV_COLLEAGUE] = colleague_run, [DAV_STAKE] = stake_run,         [DAV_WRITER_OWNS] = writer_owns_run,
 };
 
 static int64_t dav_run(struct front_job_call *job)

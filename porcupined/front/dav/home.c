@@ -93,13 +93,24 @@ int dav_home_owns(struct dav_home *home, const struct dav_place *place, const ch
 	return request_ask(home, (struct dav_request){ .op = DAV_OWNS, .place = *place, .text = address }, NULL);
 }
 
-int dav_home_stake(struct dav_home *home, const struct dav_place *place, const char *address, const char *uid)
+static int writer_ask(struct dav_home *home, enum dav_op op, const struct dav_place *place, const char *writer,
+		      const char *subject)
 {
 	const struct dav_request request = {
-		.op = DAV_STAKE, .place = *place, .text = address, .data = (const uint8_t *)uid, .len = strlen(uid) + 1
+		.op = op, .place = *place, .text = writer, .data = (const uint8_t *)subject, .len = strlen(subject) + 1
 	};
 
 	return request_ask(home, request, NULL);
+}
+
+int dav_home_stake(struct dav_home *home, const struct dav_place *place, const char *address, const char *uid)
+{
+	return writer_ask(home, DAV_STAKE, place, address, uid);
+}
+
+int dav_home_writer_owns(struct dav_home *home, const struct dav_place *place, const char *writer, const char *address)
+{
+	return writer_ask(home, DAV_WRITER_OWNS, place, writer, address);
 }
 
 /* ---- collections ---- */

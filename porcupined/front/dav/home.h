@@ -74,6 +74,8 @@ int dav_home_addresses(struct dav_home *home, const char *const **addresses);
 int dav_home_owns(struct dav_home *home, const struct dav_place *place, const char *address);
 /* For the person to whom the address leads, in a calendar that the user may write. Returns an enum dav_stake or -errno. */
 int dav_home_stake(struct dav_home *home, const struct dav_place *place, const char *address, const char *uid);
+/* As dav_home_owns(), for another writer of a calendar that the user may write. */
+int dav_home_writer_owns(struct dav_home *home, const struct dav_place *place, const char *writer, const char *address);
 /*
  * The own calendars of the account with that address, if the user may see its busy times. The user may then select and
  * read them, and must get nothing else from that. Errors: -ENOENT.

@@ -16,7 +16,8 @@ static int address_is_owned(void *arg, const char *address)
 	const struct dav_schedule *schedule = arg;
 
 	if (schedule->holder.kind == DAV_HOLDER_COLLEAGUE)
-		return 0;
+		return dav_home_writer_owns(&schedule->exchange->home, &schedule->holder.home, schedule->holder.address,
+					    address);
 	return dav_home_owns(&schedule->exchange->home, &schedule->holder.home, address);
 }
 

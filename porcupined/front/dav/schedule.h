@@ -12,7 +12,7 @@
 struct dav_holder {
 	enum { DAV_HOLDER_USER, DAV_HOLDER_OWNER, DAV_HOLDER_COLLEAGUE } kind;
 	const char *address;
-	struct dav_place home; /* a calendar of that person; a colleague has none, and so no further addresses */
+	struct dav_place home; /* a calendar that the person owns or, for a colleague, writes */
 	bool takes_part; /* false for an owner who is the holder for want of another, and for the user in an own calendar */
 	bool is_organizer;
 	bool has_other; /* copy, in an own calendar; not known for the user's copy in an own calendar */

@@ -45,11 +45,13 @@ static void reception_exit(struct reception *reception)
 /* An invitation cannot be added beside a colleague's only copy, and must not change it. */
 static int event_find(struct reception *reception)
 {
-	const struct dav_holder *user = &reception->schedule.holder;
-	struct dav_found *found = &reception->found, blocker = { .place = user->home };
-	const struct dav_search search = { .uid = reception->message.facts.uid, .holder = user, .blocker = &blocker };
-	const int ret = dav_copy_find(reception->schedule.exchange, &search, found);
+	struct dav_holder user = reception->schedule.holder;
+	struct dav_found *found = &reception->found, blocker = { .place = user.home };
+	const struct dav_search search = { .uid = reception->message.facts.uid, .holder = &user, .blocker = &blocker };
+	int ret;
 
+	user.is_organizer = reception->message.method == ITIP_REPLY;
+	ret = dav_copy_find(reception->schedule.exchange, &search, found);
 	if (ret)
 		return ret;
 	if (!found->item.version)

@@ -56,7 +56,7 @@ static int address_try(struct probe *probe, const char *address, bool is_organiz
 {
 	struct dav_exchange *exchange = probe->schedule.exchange;
 	const struct dav_holder known[] = { probe->owner, dav_holder_of_user(exchange) };
-	struct dav_holder candidate = { .kind = DAV_HOLDER_COLLEAGUE };
+	struct dav_holder candidate = { .kind = DAV_HOLDER_COLLEAGUE, .home = probe->calendar->place };
 	int ret = 0;
 
 	for (size_t i = 0; !ret && i < KEEL_COUNT(known); i++) {

@@ -192,9 +192,6 @@ static void parts_finish(const struct itip_revising *change, bool has_sent)
 	struct content *content = &change->itip->content;
 
 	ITIP_EACH_PART(part, change->after) {
-		/* The user may have made this event from a duplicate of an invitation. */
-		content_remove_all(part->line, ITIP_SENDER);
-		content_remove_all(part->line, ITIP_RECIPIENT);
 		if (has_sent && part->written.sequence != change->sequence)
 			itip_sequence_set(content, part->line, change->sequence);
 		if (has_sent) {
@@ -223,6 +220,11 @@ void itip_organizer_change(struct itip *itip, struct itip_object *before, struct
 	bool must_rise;
 	int64_t last = 0;
 
+	/* The user may have made this event from a duplicate of an invitation. */
+	ITIP_EACH_PART(part, after) {
+		content_remove_all(part->line, ITIP_SENDER);
+		content_remove_all(part->line, ITIP_RECIPIENT);
+	}
 	if (!itip_line_is_served(itip, after->organizer_line ?: before->organizer_line))
 		return;
 	if (itip_object_is_over(itip, after) && itip_object_is_over(itip, before))

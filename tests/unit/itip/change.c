@@ -348,6 +348,13 @@ START_TEST(heir_of_the_organizer)
 }
 END_TEST
 
+START_TEST(duplicate_of_a_past_invitation)
+{
+	put(ANN, CALENDAR(EVENT("DTSTART:20200301T100000Z\nX-OSNC-RECIPIENT:ann@x.test\n" GUEST("bob"))));
+	ck_assert_str_eq(edit(ANN, "DTSTART:2020", "DTSTART:2030"), "REQUEST bob");
+}
+END_TEST
+
 START_TEST(own_title_stays_private)
 {
 	put(ANN, CALENDAR(EVENT(DAILY "SUMMARY:Offer\nLOCATION:Hall\n" GUEST("bob"))));
@@ -422,6 +429,7 @@ int main(void)
 				       apple_addresses,
 				       organizer_changes_to_an_alias,
 				       heir_of_the_organizer,
+				       duplicate_of_a_past_invitation,
 				       own_title_stays_private,
 				       kinds_of_copies,
 				       a_member_stays_one_whatever_the_client_drops,
