@@ -26,7 +26,8 @@ struct cache {
 	uint64_t ttl;
 	int fd;
 	unsigned long long requests;
-	struct feed *feed; /* NULL with --socket */
+	struct feed *feed;        /* NULL with --socket */
+	struct keel_buffer reply; /* keeps its memory between requests */
 };
 
 static void cache_insert(struct cache *cache, const uint8_t *keys, size_t length, const struct keel_buffer *reply,
@@ -67,7 +68,8 @@ static int cache_fetch(struct cache *cache, const uint8_t *keys, size_t length, 
 			continue;
 		if (!key_is_valid(keys + start, end - start))
 			return -EINVAL;
-		snprintf(key, sizeof(key), "%.*s", (int)(end - start), keys + start);
+		memcpy(key, keys + start, end - start);
+		key[end - start] = '\0';
 		ret = source_get(&cache->source, key, reply, ttl);
 		if (ret == -ENOENT)
 			*ttl = 0;
@@ -94,8 +96,7 @@ static void cache_answer(struct cache *cache, const uint8_t *line, size_t length
 			cache_insert(cache, line, length, reply, now + ttl * 1000000000);
 		return;
 	}
-	keel_buffer_free(reply);
-	keel_buffer_init(reply, REPLY_MAX);
+	keel_buffer_clear(reply);
 	if (ret == -ENOSYS)
 		keel_buffer_puts(reply, "ERROR\r\n");
 	else if (ret == -EINVAL)
@@ -106,24 +107,24 @@ static void cache_answer(struct cache *cache, const uint8_t *line, size_t length
 
 static void cache_handle(struct cache *cache, const uint8_t *datagram, size_t length, struct sockaddr_in client)
 {
-	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer reply;
+	struct keel_buffer *reply = &cache->reply;
 	struct frame_header header;
 	size_t datagrams;
 
-	keel_buffer_init(&reply, REPLY_MAX);
+	keel_buffer_clear(reply);
 	if (length < sizeof(header))
 		return;
 	memcpy(&header, datagram, sizeof(header));
 	if (ntohs(header.datagrams) != 1)
 		return;
 	cache->requests++;
-	cache_answer(cache, datagram + sizeof(header), length - sizeof(header), &reply);
-	datagrams = howmany(reply.len, CACHE_REPLY_MAX);
+	cache_answer(cache, datagram + sizeof(header), length - sizeof(header), reply);
+	datagrams = howmany(reply->len, CACHE_REPLY_MAX);
 	for (size_t i = 0; i < datagrams; i++) {
 		const size_t offset = i * CACHE_REPLY_MAX;
 		struct iovec parts[] = {
 			{ &header, sizeof(header) },
-			{ reply.data + offset, MIN(reply.len - offset, CACHE_REPLY_MAX) },
+			{ reply->data + offset, MIN(reply->len - offset, CACHE_REPLY_MAX) },
 		};
 		const struct msghdr message = { &client, sizeof(client), parts, KEEL_COUNT(parts) };
 
@@ -140,6 +141,7 @@ int cache_serve(const struct options *options, char **operands, int count)
 	struct cache cache = { .ttl = options->ttl };
 	int timeout = -1;
 
+	keel_buffer_init(&cache.reply, REPLY_MAX);
 	source_open(&cache.source, options);
 	requests.fd = cache.fd = app_bind(&address, 0);
 	if (options->device)
@@ -155,6 +157,7 @@ int cache_serve(const struct options *options, char **operands, int count)
 	}
 	if (cache.feed)
 		feed_stop(cache.feed);
+	keel_buffer_free(&cache.reply);
 	warnx("the host answered %llu requests", cache.requests);
 	return EXIT_SUCCESS;
 }

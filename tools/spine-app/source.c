@@ -19,6 +19,18 @@
 #define BLOCK_SIZE 1024  /* bytes: with any key, a block's reply fits one datagram */
 #define SERVER_TIMEOUT 5 /* seconds */
 
+/* Each miss comes here, and printf() would take half of this program's instructions. */
+static void reply_begin_value(struct keel_buffer *reply, const char *key, uint64_t flags, uint64_t size)
+{
+	keel_buffer_puts(reply, "VALUE ");
+	keel_buffer_puts(reply, key);
+	keel_buffer_putc(reply, ' ');
+	keel_buffer_decimal(reply, flags);
+	keel_buffer_putc(reply, ' ');
+	keel_buffer_decimal(reply, size);
+	keel_buffer_puts(reply, "\r\n");
+}
+
 /* ---- files ----------------------------------------------------------------------------------------------------- */
 
 /* The key is PATH:BLOCK. The first block that is not full is the last; it may be empty. */
@@ -46,7 +58,7 @@ static int directory_get(const struct source *source, const char *key, struct ke
 	length = pread(fd, data, sizeof(data), (off_t)(block * BLOCK_SIZE));
 	if (length < 0)
 		return -errno;
-	keel_buffer_printf(reply, "VALUE %s 0 %zd\r\n", key, length);
+	reply_begin_value(reply, key, 0, (uint64_t)length);
 	keel_buffer_append(reply, data, (size_t)length);
 	return keel_buffer_puts(reply, "\r\n");
 }
@@ -88,7 +100,7 @@ static bool field_parse(char **text, const char *prefix, long long *value)
 static int memcached_fetch(const struct source *source, const char *key, struct keel_buffer *reply, uint64_t *ttl)
 {
 	char line[SOURCE_KEY_MAX + 32], data[4096], *at = line;
-	const int length = snprintf(line, sizeof(line), "mg %s f t v\r\n", key);
+	const ssize_t length = stpcpy(stpcpy(stpcpy(line, "mg "), key), " f t v\r\n") - line;
 	long long size, flags, left;
 
 	/* NOLINTNEXTLINE(clang-analyzer-unix.Stream): a failed connection has set errno */
@@ -103,7 +115,7 @@ static int memcached_fetch(const struct source *source, const char *key, struct 
 	/* memcached's clock counts whole seconds, so the last one may be nearly over */
 	if (left >= 0)
 		*ttl = MIN(*ttl, (uint64_t)MAX(left - 1, 0));
-	keel_buffer_printf(reply, "VALUE %s %lld %lld\r\n", key, flags, size);
+	reply_begin_value(reply, key, (uint64_t)flags, (uint64_t)size);
 	for (size_t remaining = (size_t)size + 2; remaining;) {
 		const size_t part = fread(data, 1, MIN(remaining, sizeof(data)), source->connection);
 

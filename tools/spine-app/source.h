@@ -20,8 +20,9 @@ struct source {
 void source_open(struct source *source, const struct options *options);
 
 /*
- * Appends the "VALUE" block for @key, which has no space or control character, and lowers *@ttl to the seconds that the
- * item has left. -ENOENT: there is no such item; after another -errno, @reply may hold part of the block.
+ * Appends the "VALUE" block for @key, which has at most SOURCE_KEY_MAX bytes and no space or control character, and
+ * lowers *@ttl to the seconds that the item has left. -ENOENT: there is no such item; after another -errno, @reply may
+ * hold part of the block.
  */
 int source_get(struct source *source, const char *key, struct keel_buffer *reply, uint64_t *ttl);
 
