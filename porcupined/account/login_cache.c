@@ -86,6 +86,11 @@ static struct entry *set_of(struct login_cache *c, const uint8_t id[16])
 	return c->entries + v % c->sets * WAYS;
 }
 
+bool login_cache_is_enabled(const struct login_cache *c)
+{
+	return c->sets;
+}
+
 bool login_cache_find(struct login_cache *c, const uint8_t id[16], uint64_t lsn, const char *password, uint64_t now,
 		      uint64_t ttl)
 {

@@ -16,6 +16,8 @@ struct login_cache;
 /* entries: most logins kept, rounded up to a multiple of 4; 0 = none are kept. 0, -ENOMEM, or -EIO without randomness. */
 int login_cache_new(size_t entries, struct login_cache **out);
 void login_cache_free(struct login_cache **cache);
+/* False for a cache of 0 entries. */
+bool login_cache_is_enabled(const struct login_cache *cache);
 /* id: 16 octets. now: monotonic seconds. True if add() was called with the same three at most ttl seconds ago. */
 bool login_cache_find(struct login_cache *cache, const uint8_t id[16], uint64_t lsn, const char *password, uint64_t now,
 		      uint64_t ttl);

@@ -275,7 +275,7 @@ static int login_submit(struct login *l)
 static bool login_may_follow(const struct login *l)
 {
 	const struct login_client *c = l->client;
-	const bool has_cache = c->loop->node->settings->cache_entries && c->rules->settings.cache_seconds;
+	const bool has_cache = login_cache_is_enabled(c->loop->node->logins) && c->rules->settings.cache_seconds;
 
 	return has_cache && !l->cached && !l->has_followed && flight_exists(l->guess.password_key);
 }
