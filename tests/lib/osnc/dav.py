@@ -75,9 +75,9 @@ class Client:
 	def __init__(self, node, address, password=PASSWORD, port="portal", source=None):
 		self.address = address
 		self.authorization = "Basic " + base64.b64encode(f"{address}:{password}".encode()).decode()
+		self.context = ssl._create_unverified_context()
 		self.connection = http.client.HTTPSConnection("127.0.0.1", node.ports[port], timeout=LIMIT * SCALE,
-							      source_address=source and (source, 0),
-							      context=ssl._create_unverified_context())
+							      source_address=source and (source, 0), context=self.context)
 		self.known_principal = None
 
 	def close(self):
