@@ -3,7 +3,9 @@
 
 #include <sys/param.h>
 
+#include "porcupined/mail/property.h"
 #include "porcupined/mail/value/collection_name.h"
+#include "porcupined/mail/value/dav.h"
 #include "tools/lib/keel/cleanup.h"
 
 static int header_collect(void *header, const void *data, size_t n)
@@ -47,4 +49,28 @@ int restore_resource_is_moved(struct restore_resources *resources, const struct 
 	if (ret || !header_read(resources, message, &header))
 		return ret;
 	return collection_uids_is_moved(&resources->uids, mailbox->name, &header, 0);
+}
+
+int restore_resource_describe(const struct restore_resources *resources, const char *saved_name, const char *name)
+{
+	const struct store_saved_account *saved = resources->saved;
+	char key[STORE_PROPERTY_KEY_MAX];
+
+	if (resources->restore->selection.dry_run)
+		return 0;
+	snprintf(key, sizeof(key), DAV_DESCRIPTION_KEY "%s", saved_name + COLLECTION_PREFIX_LEN);
+	for (size_t i = 0; i < saved->n_properties; i++) {
+		const struct store_property *old = &saved->properties[i];
+		const struct store_property_edit edit = {
+			.property = { .key = key, .value = old->value, .len = old->len }, .condition = STORE_IF_ABSENT
+		};
+		int ret;
+
+		if (strcmp(old->key, key) != 0)
+			continue;
+		snprintf(key, sizeof(key), DAV_DESCRIPTION_KEY "%s", name + COLLECTION_PREFIX_LEN);
+		ret = property_edit(properties_of(resources->uids.mail, resources->uids.account), &edit, 1);
+		return ret == -EEXIST ? 0 : ret;
+	}
+	return 0;
 }

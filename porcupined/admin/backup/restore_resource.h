@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds the events and cards of a backup that their user has moved since. */
+/* What a restore must know of calendars and address books. */
 #ifndef PORCUPINED_ADMIN_BACKUP_RESTORE_RESOURCE_H
 #define PORCUPINED_ADMIN_BACKUP_RESTORE_RESOURCE_H
 
@@ -14,8 +14,11 @@ struct restore_resources {
 	bool has_only_new_places; /* starts as false */
 };
 
-/* Returns 1, 0 or -errno. Blocks. */
+/* Whether the user has moved the event or card since the backup. Returns 1, 0 or -errno. Blocks. */
 int restore_resource_is_moved(struct restore_resources *resources, const struct store_saved_mailbox *mailbox,
 			      const struct store_saved_message *message);
+
+/* Gives a collection that is about to be created the title and colour of a saved one, unless the account has kept some. */
+int restore_resource_describe(const struct restore_resources *resources, const char *saved_name, const char *name);
 
 #endif
