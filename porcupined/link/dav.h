@@ -32,6 +32,7 @@ enum dav_op {
 	DAV_COLLEAGUE,
 	DAV_STAKE,
 	DAV_WRITER_OWNS,
+	DAV_MEMBER,
 	DAV_OPS
 };
 

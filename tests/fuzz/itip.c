@@ -22,9 +22,15 @@ static int address_is_owned(void *arg, const char *address)
 	return strstr(address, "alias") != NULL;
 }
 
+static int group_has_user(void *arg, const char *address)
+{
+	return strstr(address, "group") != NULL;
+}
+
 static void decision_init(struct itip *itip, const char *address)
 {
 	*itip = (struct itip){ .now = 1800000000, .nonce = "n", .address = address, .owns = address_is_owned };
+	itip->is_member = group_has_user;
 }
 
 static int leaf_check(const struct message_leaf *leaf, void *count)

@@ -5,6 +5,7 @@
 #include "porcupined/admin/dav/dav.h"
 #include "porcupined/mail/alias.h"
 #include "porcupined/mail/property.h"
+#include "porcupined/mail/share/share.h"
 #include "porcupined/mail/value/address.h"
 #include "tools/lib/keel/cleanup.h"
 
@@ -42,6 +43,15 @@ int dav_address_find(struct mail *mail, const char *address, struct store_accoun
 			ret = mail_account_reload(mail, out);
 	}
 	return !ret && out->flags & STORE_ACCOUNT_LIST ? -ENOENT : ret;
+}
+
+int dav_group_has_user(const struct dav_user *user, const char *address)
+{
+	char canonical[ADDRESS_MAX];
+
+	if (address_parse(address, false, canonical))
+		return 0;
+	return share_group_has(user->admin->mail, canonical, user->account);
 }
 
 int dav_addresses_list(struct mail *mail, const struct store_account *account, struct keel_buffer *out)

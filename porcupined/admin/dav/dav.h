@@ -93,6 +93,8 @@ int dav_writer_owns(const struct dav_user *user, const struct dav_place *place, 
 
 /* Finds the one account to which an address leads, as a client writes it. */
 int dav_address_find(struct mail *mail, const char *address, struct store_account *out);
+/* Whether the address, as a client writes it, is that of a group with the user. Returns 1, 0 or -errno. */
+int dav_group_has_user(const struct dav_user *user, const char *address);
 /* Appends the addresses that lead only to the account, each with a NUL. Its own is first. */
 int dav_addresses_list(struct mail *mail, const struct store_account *account, struct keel_buffer *out);
 

@@ -86,6 +86,11 @@ static int owns_run(struct operation *operation)
 	return account_is_same(&found, &operation->opened.collection->account);
 }
 
+static int member_run(struct operation *operation)
+{
+	return dav_group_has_user(&operation->user, operation->request->text ?: "");
+}
+
 static int colleague_run(struct operation *operation)
 {
 	struct store_account owner;
@@ -328,6 +333,7 @@ static int (*const runs[DAV_OPS])(struct operation *operation) = {
 	[DAV_SYNC] = sync_run,           [DAV_SELECT] = select_run,       [DAV_READ] = read_run,
 	[DAV_CHANGE] = change_run,       [DAV_ADDRESSES] = addresses_run, [DAV_OWNS] = owns_run,
 	[DAV_COLLEAGUE] = colleague_run, [DAV_STAKE] = stake_run,         [DAV_WRITER_OWNS] = writer_owns_run,
+	[DAV_MEMBER] = member_run,
 };
 
 static int64_t dav_run(struct front_job_call *job)

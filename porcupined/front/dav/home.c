@@ -93,6 +93,11 @@ int dav_home_owns(struct dav_home *home, const struct dav_place *place, const ch
 	return request_ask(home, (struct dav_request){ .op = DAV_OWNS, .place = *place, .text = address }, NULL);
 }
 
+int dav_home_is_member(struct dav_home *home, const char *address)
+{
+	return request_ask(home, (struct dav_request){ .op = DAV_MEMBER, .text = address }, NULL);
+}
+
 static int writer_ask(struct dav_home *home, enum dav_op op, const struct dav_place *place, const char *writer,
 		      const char *subject)
 {

@@ -72,6 +72,8 @@ int dav_home_change(struct dav_home *home, const struct dav_place *place, struct
 int dav_home_addresses(struct dav_home *home, const char *const **addresses);
 /* Whether an address, as a client writes it, leads only to the owner of the collection. Returns 1, 0 or -errno. */
 int dav_home_owns(struct dav_home *home, const struct dav_place *place, const char *address);
+/* Whether it is the address of a group that has the user as a member. */
+int dav_home_is_member(struct dav_home *home, const char *address);
 /* For the person to whom the address leads, in a calendar that the user may write. Returns an enum dav_stake or -errno. */
 int dav_home_stake(struct dav_home *home, const struct dav_place *place, const char *address, const char *uid);
 /* As dav_home_owns(), for another writer of a calendar that the user may write. */

@@ -21,6 +21,13 @@ static int address_is_owned(void *arg, const char *address)
 	return dav_home_owns(&schedule->exchange->home, &schedule->holder.home, address);
 }
 
+static int group_has_user(void *arg, const char *address)
+{
+	const struct dav_schedule *schedule = arg;
+
+	return dav_home_is_member(&schedule->exchange->home, address);
+}
+
 /* The core decides whether the user may send in that name. */
 void dav_schedule_act_as(struct dav_schedule *schedule, const struct dav_holder *holder)
 {
@@ -38,6 +45,7 @@ int dav_schedule_init(struct dav_schedule *schedule, struct dav_exchange *exchan
 	schedule->itip.now = time(NULL);
 	schedule->itip.nonce = schedule->nonce;
 	schedule->itip.owns = address_is_owned;
+	schedule->itip.is_member = group_has_user;
 	schedule->itip.arg = schedule;
 	/* The scanners do not see this mail, so it must not be a way around them. */
 	schedule->itip.omits_files = exchange->rules->milter.submission.n;

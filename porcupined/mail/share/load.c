@@ -109,11 +109,11 @@ static int group_compare(const void *a, const void *b)
 	return strcmp(a, b);
 }
 
-static int group_resolve(const struct share_groups *groups, const char *address)
+int share_group_has(struct mail *mail, const char *address, const struct store_account *user)
 {
 	KEEL_CLEANUP(mail_targets_free) struct mail_targets targets = { 0 };
-	struct mail_resolve request = { .targets = &targets, .member = groups->user->address };
-	const int ret = address_resolve(groups->mail, address, &request);
+	struct mail_resolve request = { .targets = &targets, .member = user->address };
+	const int ret = address_resolve(mail, address, &request);
 	size_t n;
 	const struct mail_target *rows = mail_targets_get(&targets, &n);
 
@@ -127,7 +127,7 @@ static int group_resolve(const struct share_groups *groups, const char *address)
 		return 0;
 	for (size_t i = 0; i < n; i++)
 		if (rows[i].kind == MAIL_TARGET_ACCOUNT &&
-		    !memcmp(&rows[i].account, &groups->user->id, sizeof(struct store_id)))
+		    !memcmp(&rows[i].account, &user->id, sizeof(struct store_id)))
 			return 1;
 	return 0;
 }
@@ -139,7 +139,7 @@ int share_groups_has(struct share_groups *groups, const char *address)
 
 	if (known)
 		return (*known)->has_user;
-	ret = group_resolve(groups, address);
+	ret = share_group_has(groups->mail, address, groups->user);
 	if (ret < 0)
 		return ret;
 	group = malloc(sizeof(*group));

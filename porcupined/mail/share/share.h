@@ -112,6 +112,8 @@ int shares_list_groups(struct mail *mail, int (*each)(const char *address, void 
  * -ENOENT: the address is neither, or a mailing list.
  */
 int share_party_find(struct mail *mail, const char *address, struct share_party *out);
+/* Whether the user is a member of the group, wherever its mail goes. Returns 1, 0 or -errno. */
+int share_group_has(struct mail *mail, const char *address, const struct store_account *user);
 /* Finds the account of a user, who may have been renamed. -ENOENT: it has been removed. */
 int share_party_account(struct mail *mail, const struct share_party *party, struct store_account *out);
 /* Whether the user may send as the canonical address, by a share of its account. Returns 1, 0 or -errno. */

@@ -46,7 +46,7 @@ struct share_groups {
 	void *tree; /* tsearch(3) */
 };
 
-/* Whether the user is a member of the group, wherever its mail goes. Returns 1, 0 or -errno. */
+/* As share_group_has(). */
 int share_groups_has(struct share_groups *groups, const char *address);
 void share_groups_exit(struct share_groups *groups);
 

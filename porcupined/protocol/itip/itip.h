@@ -50,6 +50,8 @@ struct itip {
 	const char *address; /* of the user, in whose name the decision is made */
 	/* Whether the user has the address. Returns 1, 0 or -errno. */
 	int (*owns)(void *arg, const char *address);
+	/* The same for the address of a group that has the user as a member. */
+	int (*is_member)(void *arg, const char *address);
 	void *arg;
 	bool omits_files; /* messages carry links to attachments, but not their content */
 

@@ -81,6 +81,14 @@ static inline bool itip_is_same(const char *a, const char *b)
 	return a && b && !strcasecmp(a, b);
 }
 
+/* RFC 5546, 2.1.5. Returns less than, equal to or greater than 0. */
+static inline int itip_revision_compare(struct itip_revision a, struct itip_revision b)
+{
+	if (a.sequence != b.sequence)
+		return a.sequence < b.sequence ? -1 : 1;
+	return (a.stamp > b.stamp) - (a.stamp < b.stamp);
+}
+
 /* ---- itip.c ---- */
 
 void itip_fail(struct itip *itip, int error);
@@ -159,6 +167,9 @@ void itip_attendee_change(struct itip *itip, struct itip_object *before, struct 
 /* Sets the user's answer for the series and instances of the invitation, and replies. */
 void itip_attendee_answer(struct itip *itip, struct itip_object *stored, const struct itip_object *invitation,
 			  enum itip_answer answer);
+/* Returns false, and changes nothing, if the CANCEL ends the user's own invitation. */
+bool itip_removal_apply(struct itip *itip, const struct itip_object *cancel, struct itip_object *stored,
+			enum itip_outcome *outcome);
 enum itip_outcome itip_reply_apply(struct itip *itip, const struct itip_message *message, struct itip_object *stored,
 				   const struct itip_receipt *receipt);
 

@@ -12,14 +12,6 @@ struct receiving {
 	const char *first_sender; /* or NULL */
 };
 
-/* RFC 5546, 2.1.5. Returns less than, equal to or greater than 0. */
-static int revision_compare(struct itip_revision a, struct itip_revision b)
-{
-	if (a.sequence != b.sequence)
-		return a.sequence < b.sequence ? -1 : 1;
-	return (a.stamp > b.stamp) - (a.stamp < b.stamp);
-}
-
 /* The message's own SENT-BY proves nothing, since any sender can write one. */
 static bool sender_may_update(const struct receiving *receiving, const char *sender)
 {
@@ -207,7 +199,7 @@ static void series_replace(const struct receiving *receiving)
 static enum itip_outcome part_compare(const struct receiving *receiving, const struct itip_part *part)
 {
 	const struct itip_part *base = itip_part_find(receiving->stored, part->id) ?: receiving->stored->master;
-	const int order = base ? revision_compare(part->written, base->exchanged) : 1;
+	const int order = base ? itip_revision_compare(part->written, base->exchanged) : 1;
 
 	if (order < 0 || (!order && base->is_cancelled && !part->is_cancelled))
 		return ITIP_OUTCOME_OUTDATED;
@@ -271,7 +263,7 @@ static enum itip_outcome series_cancel(const struct receiving *receiving, struct
 	const struct itip_object *stored = receiving->stored;
 	enum itip_outcome outcome = ITIP_OUTCOME_APPLIED;
 
-	if (stored->master && revision_compare(revision, stored->master->exchanged) < 0)
+	if (stored->master && itip_revision_compare(revision, stored->master->exchanged) < 0)
 		return ITIP_OUTCOME_OUTDATED;
 	ITIP_EACH_PART(old, stored) {
 		/* Each override counts its own SEQUENCE. */
@@ -279,7 +271,7 @@ static enum itip_outcome series_cancel(const struct receiving *receiving, struct
 
 		if (old->is_cancelled || override_is_later(receiving, old))
 			continue;
-		if (!stored->master && revision_compare(revision, old->exchanged) < 0) {
+		if (!stored->master && itip_revision_compare(revision, old->exchanged) < 0) {
 			outcome = outcome == ITIP_OUTCOME_APPLIED ? ITIP_OUTCOME_OUTDATED : outcome;
 			continue;
 		}
@@ -289,28 +281,13 @@ static enum itip_outcome series_cancel(const struct receiving *receiving, struct
 	return outcome;
 }
 
-/* The removal of a group or of a leaver also reaches a user who is still invited in person. */
-static bool cancel_is_for_others(const struct receiving *receiving)
-{
-	const struct itip_part *part = receiving->message->parts;
-	struct itip *itip = receiving->itip;
-	const struct itip_attendee *own;
-
-	if (part->is_cancelled || !part->n_attendees || itip_object_self(itip, receiving->message))
-		return false;
-	if (part->n_attendees == 1 && itip_attendee_find(part, receiving->message->organizer))
-		return false;
-	own = itip_attendee_find(itip_part_for(receiving->stored, part->id), itip_object_self(itip, receiving->stored));
-	return own && !content_parameter(&itip->content, own->line, ITIP_ADDED);
-}
-
 static enum itip_outcome cancel_apply(const struct receiving *receiving)
 {
 	enum itip_outcome outcome = ITIP_OUTCOME_APPLIED;
 	const struct itip_object *stored = receiving->stored;
 	struct itip *itip = receiving->itip;
 
-	if (cancel_is_for_others(receiving))
+	if (itip_removal_apply(itip, receiving->message, receiving->stored, &outcome))
 		return outcome;
 	if (receiving->message->master)
 		return series_cancel(receiving, receiving->message->master->written);
@@ -320,7 +297,7 @@ static enum itip_outcome cancel_apply(const struct receiving *receiving)
 
 		if (!base || base->is_cancelled)
 			continue;
-		if (revision_compare(part->written, base->exchanged) < 0) {
+		if (itip_revision_compare(part->written, base->exchanged) < 0) {
 			outcome = outcome == ITIP_OUTCOME_APPLIED ? ITIP_OUTCOME_OUTDATED : outcome;
 			continue;
 		}
@@ -395,7 +372,7 @@ int itip_receive(struct itip *itip, const struct itip_message *message, struct i
 
 	is_answerable = receipt->outcome == ITIP_OUTCOME_ADDED || receipt->outcome == ITIP_OUTCOME_UPDATED ||
 			receipt->outcome == ITIP_OUTCOME_CURRENT;
-	if (receipt->answer && is_answerable) {
+	if (receipt->answer && is_answerable && message->method == ITIP_REQUEST) {
 		itip_object_index(itip, &stored);
 		itip_attendee_answer(itip, &stored, message->object, receipt->answer);
 	}

@@ -49,12 +49,18 @@ static int address_is_owned(void *own, const char *address)
 	return !strncasecmp(address, own, strlen("ann@")) && !strcmp(address + strlen("ann@"), "alias.test");
 }
 
+static int group_has_person(void *own, const char *address)
+{
+	return !!strstr(address, "-group@") && own == addresses[CAT];
+}
+
 static void decision_init(struct itip *itip, enum person person)
 {
 	*itip = (struct itip){ .now = office.now,
 			       .nonce = "n",
 			       .address = addresses[person],
 			       .owns = address_is_owned,
+			       .is_member = group_has_person,
 			       .arg = (void *)addresses[person] };
 }
 

@@ -148,6 +148,26 @@ START_TEST(invitation_of_a_group)
 }
 END_TEST
 
+/* Cat is in both groups, and Dan in neither. */
+START_TEST(removal_of_one_of_two_groups)
+{
+#define BOTH EVENT(DAILY REVISION(1, "02") GUEST("a-group") GUEST("b-group"))
+#define REMOVAL(sequence, lines, group) EVENT(lines REVISION(sequence, "04") GUEST(group))
+	gives(DAN, "REQUEST", BOTH, FROM("ann"), ADDED);
+	gives(DAN, "CANCEL", REMOVAL(2, DAILY, "a-group"), FROM("ann"), CANCELLED);
+
+	gives(CAT, "REQUEST", BOTH, FROM("ann"), ADDED);
+	gives(CAT, "CANCEL", REMOVAL(0, DAILY, "a-group"), FROM("ann"), OUTDATED);
+	gives(CAT, "CANCEL", REMOVAL(2, INSTANCE("03") ON("03"), "b-group"), FROM("ann"), UPDATED);
+	gives(CAT, "CANCEL", REMOVAL(2, INSTANCE("03") ON("03"), "b-group"), FROM("ann"), APPLIED);
+	assert_lacks(copy(CAT), "STATUS:CANCELLED");
+	gives(CAT, "CANCEL", REMOVAL(3, INSTANCE("03") ON("03"), "a-group"), FROM("ann"), CANCELLED);
+	gives(CAT, "CANCEL", REMOVAL(4, DAILY, "a-group"), FROM("ann"), UPDATED);
+	gives(CAT, "CANCEL", REMOVAL(4, DAILY, "a-group"), FROM("ann"), APPLIED);
+	gives(CAT, "CANCEL", REMOVAL(5, DAILY, "b-group"), FROM("ann"), CANCELLED);
+}
+END_TEST
+
 START_TEST(malformed)
 {
 	static const char *const parts[] = {
@@ -204,6 +224,7 @@ int main(void)
 				       replies,
 				       all_day_instance_of_exchange,
 				       invitation_of_a_group,
+				       removal_of_one_of_two_groups,
 				       a_stranger_is_named,
 				       malformed,
 				       parts_of_a_message };
