@@ -201,6 +201,7 @@ def site_operate(site):
 
 def site_rebuild(site, needed, password):
 	first = site.servers_create()
+	first.run("apt install porcupined-webmail >/run/apt.log")
 	first.file("/etc/restic-password").write_text(password)
 	for heading in "Backup from restic", "Loss of the whole cluster":
 		site.follow(heading)
@@ -210,7 +211,6 @@ def site_rebuild(site, needed, password):
 		assert needed <= set(found), f"{name} lacks {len(needed - set(found))} of {len(needed)} messages"
 	print(f"{len(found)} messages have returned")
 
-	first.host.blocks_follow(guide.sections_read(f"{TOP}/Documentation/guide/webmail.md")["Restore"])
 	site.webmail_wait()
 	with site.reader_open() as reader:
 		assert reader.contacts() == [CONTACT]
