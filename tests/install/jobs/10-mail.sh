@@ -78,7 +78,7 @@ job_after_reboot() {
 	dpkg --install porcupined_*.deb
 	grep -qx '# edited' /etc/porcupine/porcupined.conf || fail 'an upgrade replaces the configuration'
 	expect "${units[*]} after an upgrade" 'active active active' "$(systemctl is-active "${units[@]}" | xargs)"
-	dpkg --purge porcupined-mta porcupined
+	dpkg --purge porcupined-{mta,webmail} porcupined
 	! systemctl -q is-active "${units[@]}" || fail 'a unit outlives its package'
 	dpkg --install porcupined_*.deb
 	cluster_wait
