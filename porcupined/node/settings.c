@@ -255,7 +255,8 @@ static const struct keel_setting rows[] = {
 	{ "queue.warn_after", KEEL_SETTING_SECONDS, AT(queue_warn_after), "4h", 0, 31536000, .flags = ALIKE,
 	  .help = "Time in the queue after which the sender gets one delay notification; 0 = never." },
 	{ "queue.give_up_after", KEEL_SETTING_SECONDS, AT(queue_give_up_after), "5d", 1, 31536000, .flags = ALIKE | FRONT,
-	  .help = "Time in the queue after which an undelivered message bounces." },
+	  .help = "Time in the queue after which an undelivered message bounces. After a hold or an outage, the "
+		  "message first gets the attempts that it has missed, at most one for each 12 hours of this time." },
 	{ "queue.claim_timeout", KEEL_SETTING_SECONDS, AT(queue_claim_timeout), "10m", 1, 86400, .flags = ALIKE,
 	  .help = "In a cluster, time after which a node sends a message that another node has sent without recording the reply, unless that node is known to have restarted." },
 

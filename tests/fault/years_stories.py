@@ -226,12 +226,17 @@ def forwarding(site):
 @story
 def queue(site):
 	account = site.account("ivan")
+
+	def bounces_count():
+		"""An entry bounces only after the attempts that the clock's step has skipped."""
+		site.node.ask("queue.retry", all=True)
+		return sum(b"Action: failed" in text for text in site.node.messages(account).values())
+
 	for count in itertools.count(1):
 		submit(site, account, "busy@far.example")
 		site.wait("the deferral", lambda: "later" in str(site.node.ask("queue.list")))
 		yield 1
-		site.eventually("the bounce", lambda: count == sum(
-			b"Action: failed" in text for text in site.node.messages(account).values()))
+		site.eventually("the bounce", lambda: bounces_count() == count)
 		site.wait("an empty queue", lambda: not site.node.ask("queue.list")["total"])
 		yield 16
 
