@@ -55,7 +55,9 @@ struct itip_part {
 	struct itip_attendee *attendees; /* those with an address, sorted by it */
 	size_t n_attendees;
 
-	bool is_due; /* for the decision at work: a message must carry this part */
+	/* For the decision at work. */
+	bool is_due;    /* a message must carry this part */
+	bool is_spared; /* the cancellation does not apply to it */
 };
 
 /* A zeroed one stands for an absent object. */
@@ -167,9 +169,8 @@ void itip_attendee_change(struct itip *itip, struct itip_object *before, struct 
 /* Sets the user's answer for the series and instances of the invitation, and replies. */
 void itip_attendee_answer(struct itip *itip, struct itip_object *stored, const struct itip_object *invitation,
 			  enum itip_answer answer);
-/* Returns false, and changes nothing, if the CANCEL ends the user's own invitation. */
-bool itip_removal_apply(struct itip *itip, const struct itip_object *cancel, struct itip_object *stored,
-			enum itip_outcome *outcome);
+/* Sets is_spared in the parts to which the user is invited despite the CANCEL. Returns whether it has edited any. */
+bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, struct itip_object *stored);
 enum itip_outcome itip_reply_apply(struct itip *itip, const struct itip_message *message, struct itip_object *stored,
 				   const struct itip_receipt *receipt);
 

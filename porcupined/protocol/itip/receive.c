@@ -269,7 +269,7 @@ static enum itip_outcome series_cancel(const struct receiving *receiving, struct
 		/* Each override counts its own SEQUENCE. */
 		const struct itip_revision own = { .sequence = old->exchanged.sequence, .stamp = revision.stamp };
 
-		if (old->is_cancelled || override_is_later(receiving, old))
+		if (old->is_cancelled || old->is_spared || override_is_later(receiving, old))
 			continue;
 		if (!stored->master && itip_revision_compare(revision, old->exchanged) < 0) {
 			outcome = outcome == ITIP_OUTCOME_APPLIED ? ITIP_OUTCOME_OUTDATED : outcome;
@@ -281,21 +281,17 @@ static enum itip_outcome series_cancel(const struct receiving *receiving, struct
 	return outcome;
 }
 
-static enum itip_outcome cancel_apply(const struct receiving *receiving)
+static enum itip_outcome instances_cancel(const struct receiving *receiving)
 {
 	enum itip_outcome outcome = ITIP_OUTCOME_APPLIED;
 	const struct itip_object *stored = receiving->stored;
 	struct itip *itip = receiving->itip;
 
-	if (itip_removal_apply(itip, receiving->message, receiving->stored, &outcome))
-		return outcome;
-	if (receiving->message->master)
-		return series_cancel(receiving, receiving->message->master->written);
 	ITIP_EACH_PART(part, receiving->message) {
 		const struct itip_part *base = itip_part_for(stored, part->id);
 		struct content_line *line = base ? base->line : NULL;
 
-		if (!base || base->is_cancelled)
+		if (!base || base->is_cancelled || base->is_spared)
 			continue;
 		if (itip_revision_compare(part->written, base->exchanged) < 0) {
 			outcome = outcome == ITIP_OUTCOME_APPLIED ? ITIP_OUTCOME_OUTDATED : outcome;
@@ -312,6 +308,16 @@ static enum itip_outcome cancel_apply(const struct receiving *receiving)
 		outcome = ITIP_OUTCOME_CANCELLED;
 	}
 	return outcome;
+}
+
+static enum itip_outcome cancel_apply(const struct receiving *receiving)
+{
+	const bool is_edited = itip_removal_spare(receiving->itip, receiving->message, receiving->stored);
+	const struct itip_part *master = receiving->message->master;
+	const enum itip_outcome outcome = master ? series_cancel(receiving, master->written)
+						 : instances_cancel(receiving);
+
+	return is_edited && outcome != ITIP_OUTCOME_CANCELLED ? ITIP_OUTCOME_UPDATED : outcome;
 }
 
 static enum itip_outcome organizer_message_apply(struct receiving *receiving, enum itip_method method,

@@ -1,72 +1,148 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The removal of a group or of a leaver also reaches a user who is still invited, in person or through another group. */
+/* The removal of an attendee also reaches a user who is still invited, in person or through a group. */
 #include "porcupined/protocol/itip/object.h"
 
-static bool removes_others(struct itip *itip, const struct itip_object *cancel)
-{
-	const struct itip_part *part = cancel->parts;
+struct removing {
+	struct itip *itip;
+	struct itip_object *stored;
+	const struct itip_part *removed; /* of the message */
+	const char *self;
+	/* These spare the look-ups for most overrides. */
+	const char *group;                 /* one that has the user */
+	const struct itip_part *groupless; /* none of whose remaining attendees is such a group */
+	bool has_changed;
+};
 
-	if (part->is_cancelled || !part->n_attendees || itip_object_self(itip, cancel))
-		return false;
-	return part->n_attendees > 1 || !itip_attendee_find(part, cancel->organizer);
+/* RFC 5546, 3.2.5. Some senders omit STATUS when they cancel for everybody. */
+static bool part_removes(const struct itip_part *part, const char *organizer)
+{
+	return !part->is_cancelled && part->n_attendees > (itip_attendee_find(part, organizer) ? 1 : 0);
 }
 
-static bool group_remains(struct itip *itip, const struct itip_part *removed, const struct itip_part *base)
+static bool group_remains(struct removing *removing, const struct itip_part *part)
 {
-	ITIP_EACH_ATTENDEE(attendee, base) {
+	struct itip *itip = removing->itip;
+
+	if (itip_attendee_find(part, removing->group))
+		return true;
+	if (!itip_part_charge(itip, part))
+		return false;
+	ITIP_EACH_ATTENDEE(attendee, part) {
 		int ret;
 
-		if (itip_attendee_find(removed, attendee->address))
+		if (itip_attendee_find(removing->removed, attendee->address) ||
+		    itip_attendee_find(removing->groupless, attendee->address))
 			continue;
 		ret = itip->is_member(itip->arg, attendee->address);
 		if (ret < 0)
 			itip_fail(itip, ret);
-		if (ret)
+		if (ret) {
+			removing->group = attendee->address;
 			return true;
+		}
 	}
+	removing->groupless = removing->groupless ?: part;
 	return false;
 }
 
-/* No update follows a removal, so the copy must forget the group, or it would outlast the user's last one. */
-static enum itip_outcome attendees_forget(struct itip *itip, const struct itip_part *removed,
-					  struct itip_object *stored)
+static bool user_remains(struct removing *removing, const struct itip_part *part)
 {
-	const struct itip_part *base = itip_part_for(stored, removed->id);
-	enum itip_outcome outcome = ITIP_OUTCOME_APPLIED;
+	const struct itip_attendee *own = itip_attendee_find(part, removing->self);
 
-	if (itip_revision_compare(removed->written, base->exchanged) < 0)
-		return ITIP_OUTCOME_OUTDATED;
-	if (base->id != removed->id && itip_instance_exists(itip, base, removed->id)) {
-		itip_part_copy(itip, &itip->content, stored->calendar, base, removed->id);
-		itip_object_index(itip, stored);
-	}
-	ITIP_EACH_PART(part, stored) {
-		if (removed->id != ITIP_MASTER && removed->id != part->id)
-			continue;
-		ITIP_EACH_ATTENDEE(attendee, part) {
-			if (!itip_attendee_find(removed, attendee->address) ||
-			    itip_is_same(attendee->address, stored->organizer))
-				continue;
-			content_remove(attendee->line);
-			outcome = ITIP_OUTCOME_UPDATED;
-		}
-	}
-	return outcome;
+	if (!own)
+		return false;
+	if (!content_parameter(&removing->itip->content, own->line, ITIP_ADDED) &&
+	    !itip_attendee_find(removing->removed, own->address))
+		return true;
+	return group_remains(removing, part);
 }
 
-bool itip_removal_apply(struct itip *itip, const struct itip_object *cancel, struct itip_object *stored,
-			enum itip_outcome *outcome)
+/* No update follows a removal, so the copy must forget a group, or it would outlast the user's last one. */
+static void part_spare(struct removing *removing, struct itip_part *part)
 {
-	const struct itip_part *base = itip_part_for(stored, cancel->parts->id);
-	const struct itip_attendee *own = itip_attendee_find(base, itip_object_self(itip, stored));
+	struct content *content = &removing->itip->content;
 
-	if (!own || !removes_others(itip, cancel))
-		return false;
-	*outcome = ITIP_OUTCOME_APPLIED;
-	if (!content_parameter(&itip->content, own->line, ITIP_ADDED))
-		return true;
-	if (!group_remains(itip, cancel->parts, base))
-		return false;
-	*outcome = attendees_forget(itip, cancel->parts, stored);
-	return true;
+	part->is_spared = true;
+	ITIP_EACH_ATTENDEE(attendee, part) {
+		if (!itip_attendee_find(removing->removed, attendee->address) ||
+		    itip_is_same(attendee->address, removing->stored->organizer) ||
+		    content_parameter(content, attendee->line, ITIP_ADDED))
+			continue;
+		if (itip_is_same(attendee->address, removing->self))
+			content_set_parameter(content, attendee->line, ITIP_ADDED, "TRUE");
+		else
+			content_remove(attendee->line);
+		removing->has_changed = true;
+	}
+}
+
+static bool base_is_current(const struct itip_part *removed, const struct itip_part *base)
+{
+	return !base || itip_revision_compare(removed->written, base->exchanged) >= 0;
+}
+
+static void series_spare(struct removing *removing)
+{
+	const struct itip_part *master = removing->stored->master;
+	const int64_t stamp = removing->removed->written.stamp;
+
+	if (!base_is_current(removing->removed, master))
+		return;
+	ITIP_EACH_PART(part, removing->stored) {
+		if (part != master && part->exchanged.stamp > stamp)
+			continue;
+		if (part->is_cancelled || !user_remains(removing, part))
+			continue;
+		part_spare(removing, part);
+		/* Only a later override outlives a cancelled master. */
+		if (master && !master->is_spared)
+			itip_revision_set(removing->itip, part->line,
+					  (struct itip_revision){ part->exchanged.sequence, stamp + 1 });
+	}
+}
+
+/* Returns the part that describes the instance, if the user is still invited to it. */
+static struct itip_part *instance_find(struct removing *removing, const struct itip_part *removed)
+{
+	struct itip_part *base = itip_part_for(removing->stored, removed->id);
+
+	removing->removed = removed;
+	removing->group = NULL;
+	removing->groupless = NULL;
+	if (!base || base->is_cancelled || !base_is_current(removed, base))
+		return NULL;
+	return part_removes(removed, removing->stored->organizer) && user_remains(removing, base) ? base : NULL;
+}
+
+static void instances_spare(struct removing *removing, const struct itip_object *cancel)
+{
+	struct itip_object *stored = removing->stored;
+	struct itip *itip = removing->itip;
+
+	ITIP_EACH_PART(removed, cancel) {
+		const struct itip_part *base = instance_find(removing, removed);
+
+		if (base && base == stored->master && itip_instance_exists(itip, base, removed->id))
+			itip_part_copy(itip, &itip->content, stored->calendar, base, removed->id);
+	}
+	itip_object_index(itip, stored);
+	ITIP_EACH_PART(removed, cancel) {
+		struct itip_part *base = instance_find(removing, removed);
+
+		if (base && base != stored->master)
+			part_spare(removing, base);
+	}
+}
+
+bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, struct itip_object *stored)
+{
+	struct removing removing = {
+		.itip = itip, .stored = stored, .removed = cancel->master, .self = itip_object_self(itip, stored)
+	};
+
+	if (!cancel->master)
+		instances_spare(&removing, cancel);
+	else if (part_removes(cancel->master, stored->organizer))
+		series_spare(&removing);
+	return removing.has_changed;
 }

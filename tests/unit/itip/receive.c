@@ -142,7 +142,8 @@ START_TEST(invitation_of_a_group)
 	gives(CAT, "REQUEST", FIRST, FROM("ann"), ADDED);
 	ck_assert_str_eq(answers(CAT, CAT), "N");
 	gives(DAN, "REQUEST", EVENT(DAILY GUEST("bob") GUEST("dan")), FROM("ann"), ADDED);
-	gives(DAN, "CANCEL", SECOND, FROM("ann"), APPLIED);
+	gives(DAN, "CANCEL", SECOND, FROM("ann"), UPDATED);
+	assert_lacks(copy(DAN), "STATUS:CANCELLED");
 	gives(CAT, "CANCEL", SECOND, FROM("ann"), CANCELLED);
 	gives(DAN, "CANCEL", EVENT(REVISION(2, "04") "STATUS:CANCELLED\n" GUEST("bob")), FROM("ann"), CANCELLED);
 }
@@ -165,6 +166,28 @@ START_TEST(removal_of_one_of_two_groups)
 	gives(CAT, "CANCEL", REMOVAL(4, DAILY, "a-group"), FROM("ann"), UPDATED);
 	gives(CAT, "CANCEL", REMOVAL(4, DAILY, "a-group"), FROM("ann"), APPLIED);
 	gives(CAT, "CANCEL", REMOVAL(5, DAILY, "b-group"), FROM("ann"), CANCELLED);
+}
+END_TEST
+
+START_TEST(removal_of_a_member_of_an_invited_group)
+{
+	gives(CAT, "REQUEST", EVENT(DAILY REVISION(1, "02") GUEST("a-group") GUEST("cat")), FROM("ann"), ADDED);
+	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "cat"), FROM("ann"), UPDATED);
+	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "cat"), FROM("ann"), APPLIED);
+	assert_lacks(copy(CAT), "STATUS:CANCELLED");
+	gives(CAT, "CANCEL", REMOVAL(3, DAILY, "a-group"), FROM("ann"), CANCELLED);
+}
+END_TEST
+
+START_TEST(removal_from_a_series_judges_each_override)
+{
+#define OVERRIDE(day, guests) EVENT(INSTANCE(day) ON(day) REVISION(1, "02") guests)
+	gives(CAT, "REQUEST", BOTH OVERRIDE("03", GUEST("a-group")) OVERRIDE("04", GUEST("a-group") GUEST("c-group")),
+	      FROM("ann"), ADDED);
+	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "a-group"), FROM("ann"), CANCELLED);
+	gives(CAT, "CANCEL", EVENT(INSTANCE("03") ON("03") REVISION(3, "05")), FROM("ann"), APPLIED);
+	gives(CAT, "CANCEL", REMOVAL(4, DAILY, "b-group"), FROM("ann"), CANCELLED);
+	gives(CAT, "CANCEL", EVENT(INSTANCE("04") ON("04") REVISION(5, "05")), FROM("ann"), CANCELLED);
 }
 END_TEST
 
@@ -225,6 +248,8 @@ int main(void)
 				       all_day_instance_of_exchange,
 				       invitation_of_a_group,
 				       removal_of_one_of_two_groups,
+				       removal_of_a_member_of_an_invited_group,
+				       removal_from_a_series_judges_each_override,
 				       a_stranger_is_named,
 				       malformed,
 				       parts_of_a_message };
