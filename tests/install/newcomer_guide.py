@@ -220,6 +220,7 @@ def installation(site):
 	first.run("systemctl is-active porcupined; sed 's/^suites=.*/suites=buster/' add-repository >other")
 	sources = first.file("/etc/apt/sources.list.d/osnc.list").read_text()
 	for arguments, cause in (("add-repository URL", "is not the URL"), ("add-repository 'file:///a b'", "has a space"),
+				 ("add-repository http://127.0.0.1:1", "has found no release"),
 				 ("other file:///srv", "has packages for buster")):
 		assert cause in first.run(f"! sh {arguments}")
 	assert first.file("/etc/apt/sources.list.d/osnc.list").read_text() == sources
