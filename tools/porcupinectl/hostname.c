@@ -119,8 +119,9 @@ bool hostname_change_apply(struct hostname_change *change, const char *name, jso
 		return true;
 	return rename_refuse(answer, refusal_new(-EINVAL, NULL,
 						 "cannot rename %s to %s: the node is in a cluster, whose nodes find "
-						 "it by its name; run the command on the new machine",
-						 text_of(*answer, "hostname"), name));
+						 "it by its name; a new machine must run the command itself, and a "
+						 "mistyped name is corrected in %s, with a restart",
+						 text_of(*answer, "hostname"), name, SETTINGS_PATH));
 }
 
 void hostname_change_exit(struct hostname_change *change)
