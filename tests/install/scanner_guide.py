@@ -32,6 +32,10 @@ RESUME = """systemctl kill -s CONT clamav-daemon
 sed -i /^milter.message_timeout/d /etc/porcupine/porcupined.conf
 systemctl reload porcupined"""
 
+# Only the package's drop-in then keeps that unit from running.
+UPDATE_ONCE = """rm /etc/systemd/system/clamav-freshclam-once.service.d/offline.conf; systemctl daemon-reload
+[ ! -e /lib/systemd/system/clamav-freshclam-once.service ] || systemctl start clamav-freshclam-once"""
+
 
 def archive(*members, compression=zipfile.ZIP_DEFLATED):
 	with zipfile.ZipFile(data := io.BytesIO(), "w", compression, compresslevel=1) as file:
@@ -93,6 +97,11 @@ def problem_is_reported(server, pattern):
 	return re.search(f"^(critical|warning): [^\n]*\nName: +{pattern}", printed, re.M | re.S)
 
 
+def scanner_wait(server, socket):
+	"""Sends the milter nothing, since it must be ready for its first message."""
+	server.run(f"timeout 600 sh -c 'until clamdscan --ping 1 && ss -Hxl | grep /{socket}.ctl; do sleep 1; done'")
+
+
 def site_create(site):
 	"""The first server gets its signatures after the package, and the second before it."""
 	first, second = site.server_create("mail1"), site.server_create("mail2")
@@ -107,13 +116,16 @@ def site_create(site):
 	assert re.search("on mail2.*cannot connect", refusal(first, enable))
 	# The package must also take over a ClamAV that runs with Debian's settings.
 	second.run("apt install clamav-daemon clamav-milter >/run/apt.log")
-	wait_for("the first scanner", lambda: "on mail1" not in refusal(first, enable), interval=1)
-	assert "on mail2" in refusal(first, enable)
-	second.run(f"{SIGNATURES}systemctl start clamav-daemon")
+	second.run(f"{SIGNATURES}systemctl start clamav-daemon; systemctl restart clamav-milter")
+	for server in first, second:
+		scanner_wait(server, "porcupined-clamav" if server is first else "clamav-milter")
+	assert re.findall(r"on mail\d", refusal(first, enable)) == ["on mail2"]
 	second.host.blocks_follow(INSTALL)
-	wait_for("both scanners", lambda: "cannot set" not in first.run(f"{enable} 2>&1 || true"), interval=1)
+	scanner_wait(second, "porcupined-clamav")
+	first.host.blocks_follow(ENABLE)
 	for server in first, second:
 		server.host.blocks_follow(TRY)
+		server.run(UPDATE_ONCE)
 		assert not server.run("journalctl -q -u clamav-freshclam -t freshclam; cat /var/log/clamav/freshclam.log")
 	return first, second
 
@@ -172,6 +184,15 @@ def persistence_check(site, server):
 	limits_check(site, server)
 
 
+def removal_check(site, server):
+	"""Debian's own milter must not stand in."""
+	server.run("apt-get remove porcupined-clamav >/run/apt.log; systemctl restart clamav-daemon")
+	site.expect("a removed package", "451", server, EICAR)
+	server.run("systemctl daemon-reload; systemctl restart clamav-milter")
+	scanner_wait(server, "clamav-milter")
+	site.expect("Debian's milter", "451", server, EICAR)
+
+
 def mail_is_scanned(site, server):
 	with contextlib.suppress(OSError):
 		return site.send(server, EICAR).startswith(REFUSED)
@@ -185,4 +206,5 @@ if __name__ == "__main__":
 		failures_check(site, first, second)
 		persistence_check(site, second)
 		site.expect("a user", REFUSED, first, EICAR, login=BEN)
+		removal_check(site, second)
 		wait_for("the clean messages, and no other", lambda: site.messages_count(first) == site.accepted)

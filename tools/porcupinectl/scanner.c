@@ -6,7 +6,8 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/porcupinectl/command.h"
 
-#define SCANNER_PATH "/run/clamav/clamav-milter.ctl"
+#define SCANNER_PATH "/run/clamav/porcupined-clamav.ctl"
+#define DEBIAN_PATH "/run/clamav/clamav-milter.ctl" /* of the milter that the package replaces */
 
 static bool member_is_true(json_t *object, const char *name)
 {
@@ -24,6 +25,11 @@ static const char *setting_find(json_t *settings, const char *name)
 	return "";
 }
 
+static bool entry_names(const char *entry, size_t len, const char *path)
+{
+	return memmem(entry, len, path, strlen(path));
+}
+
 /* The scanner comes first, so that other filters do not work on infected mail. Returns NULL if memory is short. */
 static json_t *list_edit(const char *list, bool enables)
 {
@@ -34,7 +40,7 @@ static json_t *list_edit(const char *list, bool enables)
 	while (*list) {
 		const size_t len = strcspn(list, ",");
 
-		if (!memmem(list, len, SCANNER_PATH, strlen(SCANNER_PATH)))
+		if (!entry_names(list, len, SCANNER_PATH) && !(enables && entry_names(list, len, DEBIAN_PATH)))
 			keel_buffer_printf(&edited, "%s%.*s", edited.len ? "," : "", (int)len, list);
 		list += len + strspn(list + len, ",");
 	}
@@ -46,8 +52,12 @@ static void answer_merge(json_t *result, json_t *answer)
 {
 	json_auto_t *warnings = json_incref(json_object_get(result, "warnings"));
 	const bool has_changed = member_is_true(result, "changed") || member_is_true(answer, "changed");
+	json_t *warning;
+	size_t i;
 
-	json_array_extend(warnings, json_object_get(answer, "warnings"));
+	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
+		if (!strstr(json_string_value(warning) ?: "", "no longer uses unix:" SCANNER_PATH))
+			json_array_append(warnings, warning);
 	json_object_update(result, answer);
 	json_object_set(result, "warnings", warnings);
 	json_object_set_new(result, "changed", json_boolean(has_changed));
