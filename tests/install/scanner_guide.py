@@ -99,7 +99,7 @@ def problem_is_reported(server, pattern):
 
 def scanner_wait(server, socket):
 	"""Sends the milter nothing, since it must be ready for its first message."""
-	server.run(f"timeout 600 sh -c 'until clamdscan --ping 1 && grep /{socket}.ctl /proc/net/unix; do sleep 1; done'")
+	server.run(f"timeout 600 sh -c 'until echo | clamdscan - && grep /{socket}.ctl /proc/net/unix; do sleep 1; done'")
 
 
 def site_create(site):

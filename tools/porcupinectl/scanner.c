@@ -56,7 +56,7 @@ static void answer_merge(json_t *result, json_t *answer)
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
-		if (!strstr(json_string_value(warning) ?: "", "no longer uses unix:" SCANNER_PATH))
+		if (!strstr(text_of(warning, "text"), "no longer uses unix:" SCANNER_PATH))
 			json_array_append(warnings, warning);
 	json_object_update(result, answer);
 	json_object_set(result, "warnings", warnings);
