@@ -49,9 +49,7 @@ static bool user_remains(struct removing *removing, const struct itip_part *part
 {
 	const struct itip_attendee *own = itip_attendee_find(part, removing->self);
 
-	if (!own)
-		return false;
-	if (!content_parameter(&removing->itip->content, own->line, ITIP_ADDED) &&
+	if (own && !content_parameter(&removing->itip->content, own->line, ITIP_ADDED) &&
 	    !itip_attendee_find(removing->removed, own->address))
 		return true;
 	return group_remains(removing, part);
@@ -89,9 +87,10 @@ static void series_spare(struct removing *removing)
 	if (!base_is_current(removing->removed, master))
 		return;
 	ITIP_EACH_PART(part, removing->stored) {
-		if (part != master && part->exchanged.stamp > stamp)
-			continue;
 		if (part->is_cancelled || !user_remains(removing, part))
+			continue;
+		part->is_spared = part != master && part->exchanged.stamp > stamp;
+		if (part->is_spared)
 			continue;
 		part_spare(removing, part);
 		/* Only a later override outlives a cancelled master. */
@@ -140,6 +139,9 @@ bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, str
 		.itip = itip, .stored = stored, .removed = cancel->master, .self = itip_object_self(itip, stored)
 	};
 
+	/* Other servers may send each attendee such a message when they cancel, and a group may refuse its own. */
+	if (itip_object_self(itip, cancel) && !itip_is_same(content_value(cancel->calendar, "PRODID"), ITIP_PRODUCT))
+		return false;
 	if (!cancel->master)
 		instances_spare(&removing, cancel);
 	else if (part_removes(cancel->master, stored->organizer))

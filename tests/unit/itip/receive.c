@@ -169,13 +169,21 @@ START_TEST(removal_of_one_of_two_groups)
 }
 END_TEST
 
-START_TEST(removal_of_a_member_of_an_invited_group)
+START_TEST(another_server_cancels_for_each_attendee)
 {
 	gives(CAT, "REQUEST", EVENT(DAILY REVISION(1, "02") GUEST("a-group") GUEST("cat")), FROM("ann"), ADDED);
-	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "cat"), FROM("ann"), UPDATED);
-	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "cat"), FROM("ann"), APPLIED);
+	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "cat"), FROM("ann"), CANCELLED);
+}
+END_TEST
+
+START_TEST(an_override_lists_only_groups)
+{
+	gives(CAT, "REQUEST",
+	      EVENT(DAILY REVISION(1, "02") GUEST("a-group") GUEST("cat"))
+		      EVENT(INSTANCE("03") ON("03") REVISION(1, "02") GUEST("a-group") GUEST("b-group")),
+	      FROM("ann"), ADDED);
+	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "a-group"), FROM("ann"), UPDATED);
 	assert_lacks(copy(CAT), "STATUS:CANCELLED");
-	gives(CAT, "CANCEL", REMOVAL(3, DAILY, "a-group"), FROM("ann"), CANCELLED);
 }
 END_TEST
 
@@ -187,6 +195,7 @@ START_TEST(removal_from_a_series_judges_each_override)
 	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "a-group"), FROM("ann"), CANCELLED);
 	gives(CAT, "CANCEL", EVENT(INSTANCE("03") ON("03") REVISION(3, "05")), FROM("ann"), APPLIED);
 	gives(CAT, "CANCEL", REMOVAL(4, DAILY, "b-group"), FROM("ann"), CANCELLED);
+	gives(CAT, "CANCEL", REMOVAL(4, DAILY, "b-group"), FROM("ann"), APPLIED);
 	gives(CAT, "CANCEL", EVENT(INSTANCE("04") ON("04") REVISION(5, "05")), FROM("ann"), CANCELLED);
 }
 END_TEST
@@ -248,7 +257,8 @@ int main(void)
 				       all_day_instance_of_exchange,
 				       invitation_of_a_group,
 				       removal_of_one_of_two_groups,
-				       removal_of_a_member_of_an_invited_group,
+				       another_server_cancels_for_each_attendee,
+				       an_override_lists_only_groups,
 				       removal_from_a_series_judges_each_override,
 				       a_stranger_is_named,
 				       malformed,
