@@ -22,14 +22,14 @@ from speed_storm import NETWORK
 # Few shards and slow heartbeats keep an idle cluster's work small beside that of a short row.
 SETTINGS = {"auth.yescrypt_cost": None, "cluster.shards_per_node": 1, "cluster.election_timeout": 3000}
 CLUSTER_PORT = 7000  # a copy of a store must find its peers where they were
-QUIET = 0.02  # CPU seconds a second, below which servers rest
+QUIET = 0.02  # CPU seconds a second, below which a node rests
 
 
-def rest_wait(group, seconds=0.05):
+def rest_wait(server, seconds=0.05):
 	def is_quiet():
-		before = group.cpu()
+		before = server.group.cpu()
 		time.sleep(seconds)
-		return group.cpu() - before < QUIET * seconds
+		return server.group.cpu() - before < QUIET * server.size * seconds
 
 	wait_for("the servers to rest", is_quiet, 600, 0)
 
@@ -60,14 +60,14 @@ class Meter:
 		self.server, self.cpu, self.wakeups = server, 0, 0
 
 	def __enter__(self):
-		rest_wait(self.server.group)
+		rest_wait(self.server)
 		self.threads = threads_read(self.server)
 		self.begin, self.cpu_before = time.monotonic(), self.server.group.cpu()
 
 	def __exit__(self, kind, error, trace):
 		if kind:
 			return
-		rest_wait(self.server.group)
+		rest_wait(self.server)
 		cpu, seconds = self.server.group.cpu() - self.cpu_before, time.monotonic() - self.begin
 		wakeups = (threads_read(self.server) - self.threads).total()
 		idle_cpu, idle_wakeups = self.server.idle
@@ -78,7 +78,7 @@ class Meter:
 
 class Dovecot(Peer):
 	name = "Dovecot 2.3 (mdbox, zstd)"
-	idle = (0, 0)
+	idle, size = (0, 0), 1
 	entered = contextlib.nullcontext
 
 	def __init__(self, cache, scale):
@@ -88,7 +88,7 @@ class Dovecot(Peer):
 
 		def fill():
 			facts = accounts_fill(self, scale)
-			rest_wait(self.group, 1)
+			rest_wait(self, 1)
 			subprocess.run(["cp", "-a", mail, kept], check=True)
 			return facts
 
@@ -105,6 +105,7 @@ class Server:
 	def __init__(self, site, setup, user):
 		self.site, self.setup, self.user, self.name = site, setup, user, f"porcupined ({setup})"
 		self.group, self.idle, self.scale, self.facts = site.group, site.idle, site.scale, site.facts
+		self.size = site.size
 		self.node_choose()
 
 	def node_choose(self):
@@ -120,8 +121,8 @@ class Server:
 
 class Site:
 	def __init__(self, cluster, group, scale):
-		self.cluster, self.group, self.scale = cluster, group, scale
-		self.is_lone, self.idle, self.facts = len(cluster.nodes) == 1, (0, 0), None
+		self.cluster, self.group, self.scale, self.size = cluster, group, scale, len(cluster.nodes)
+		self.is_lone, self.idle, self.facts = self.size == 1, (0, 0), None
 
 	def node_find(self, setup, user):
 		first = self.cluster.nodes[0]
@@ -147,7 +148,7 @@ class Site:
 		if not self.is_lone:
 			self.cluster.wait_balanced()
 		wait_for("the job search-index", lambda: all(map(has_passed, self.cluster.nodes)), 1800, 0.5)
-		rest_wait(self.group, 0.5)
+		rest_wait(self, 0.5)
 
 	def fill(self, directory):
 		nodes, scale = self.cluster.nodes, self.scale
@@ -179,7 +180,7 @@ class Site:
 		samples = []
 		for _ in range(3):
 			threads, cpu, begin = threads_read(self), self.group.cpu(), time.monotonic()
-			time.sleep(0.6)
+			time.sleep(1)  # the period of the nodes' jobs
 			cpu, seconds = self.group.cpu() - cpu, time.monotonic() - begin
 			samples.append((cpu / seconds, (threads_read(self) - threads).total() / seconds))
 		self.idle = sorted(samples)[1]
