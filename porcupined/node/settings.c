@@ -131,7 +131,7 @@ static const struct keel_setting rows[] = {
 	{ "store.scrub_period", KEEL_SETTING_STRING, AT(scrub_period), "14d",
 	  .help = "Time in which the continuous scrub verifies and repairs every stored byte once, with the unit d, h or s, such as 14d; 0 = only porcupinectl scrub does." },
 	{ "search.index_size", KEEL_SETTING_SIZE, AT(search_index_size), "20G", 0, 1ull << 50,
-	  .help = "Disk space for this node's search index, which takes about a quarter of the mail's text; 0 = no index." },
+	  .help = "Disk space for this node's search index, which takes about half as much as the mail's text; 0 = no index." },
 	{ "search.ignore_accents", KEEL_SETTING_BOOL, AT(search_ignore_accents), "true", .flags = ALIKE | FRONT,
 	  .help = "Let an IMAP search ignore accents, the form of apostrophes, and white space in Chinese and Japanese text." },
 	{ "search.index_above", KEEL_SETTING_SIZE, AT(search_index_above), "256M", 0, 1ull << 50,
