@@ -28,8 +28,10 @@ office_flow() {
 	way "office_${name}_46" "${nat46[@]}" 64 1
 }
 
+# The benchmark's hosts are behind another router.
 office_configuration() {
-	sed -e 's/64:ff9b::/2001:db8:46::/; s/ lan / nat /; /^instance/s/$/ lifetime-udp=36000/' tools/nat64ctl/nat64.conf
+	sed -e 's/64:ff9b::/2001:db8:46::/; s/ lan / nat /; /^instance/s,$, clients=2001:db8:5::/48 lifetime-udp=36000,' \
+		tools/nat64ctl/nat64.conf
 }
 
 # NAT stays registered in the namespace, so `scenario` calls this last.
