@@ -182,8 +182,10 @@ START_TEST(an_override_lists_only_groups)
 	      EVENT(DAILY REVISION(1, "02") GUEST("a-group") GUEST("cat"))
 		      EVENT(INSTANCE("03") ON("03") REVISION(1, "02") GUEST("a-group") GUEST("b-group")),
 	      FROM("ann"), ADDED);
-	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "a-group"), FROM("ann"), UPDATED);
+	gives(CAT, "CANCEL", REMOVAL(2, DAILY, "a-group"),
+	      ((struct itip_receipt){ .is_confirmed = true, .answer = ITIP_ACCEPTED }), UPDATED);
 	assert_lacks(copy(CAT), "STATUS:CANCELLED");
+	assert_lacks(copy(CAT), "ACCEPTED");
 }
 END_TEST
 
