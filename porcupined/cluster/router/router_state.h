@@ -287,6 +287,8 @@ struct router_watch {
 	struct mirror_keywords keywords;
 	bool is_calling; /* events wait in the backlog */
 	struct keel_buffer backlog;
+	bool is_inexact;               /* see router_old_watch_admits() */
+	struct keel_buffer known_lsns; /* uint64_t, rising */
 
 	/* These belong to the call that starts or moves the watch. */
 	struct router_call *call;
@@ -337,6 +339,9 @@ bool router_old_watch_continues(const struct router_call *call);
 void router_old_watch_prepare(struct router_call *call);
 /* Returns 0 once the hold is attached and the changes are set, or else as accept(). */
 int router_old_watch_accept(struct router_call *call);
+/* The caller of these two holds the hold's lock. The first follows each listing. */
+void router_old_watch_remember(struct router_watch *watch);
+bool router_old_watch_admits(struct router_watch *watch, const struct router_event *e);
 
 /* ---- router_list.c ---- */
 

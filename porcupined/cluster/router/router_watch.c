@@ -13,6 +13,7 @@ void router_watch_free(struct router_watch *watch)
 	mirror_keywords_exit(&watch->keywords);
 	mail_changes_free(&watch->own_changes);
 	keel_buffer_free(&watch->backlog);
+	keel_buffer_free(&watch->known_lsns);
 	keel_buffer_free(&watch->names);
 	keel_buffer_free(&watch->sets);
 	free(watch);
@@ -72,7 +73,7 @@ static void watch_deliver(struct router_watch *watch, const struct router_event 
 		watch_tell(watch, e->event, NULL);
 		return;
 	}
-	if (!mail_position_precedes(&watch->listed, &e->message))
+	if (!mail_position_precedes(&watch->listed, &e->message) || !router_old_watch_admits(watch, e))
 		return;
 	position_advance(&watch->position, e);
 	watch->has_digests |= e->message.keyword_digest != 0;
@@ -265,6 +266,7 @@ static int changes_take(struct router_call *call)
 		watch->has_digests |= messages[i].keyword_digest != 0;
 	watch->position = watch->listed = mail_position_of(&changes->mailbox);
 	watch->mailbox = changes->mailbox.id;
+	router_old_watch_remember(watch);
 	/* If the call is repeated, it must come to the mailbox whose events the owner may have got. */
 	changes->name = NULL;
 	changes->sets = NULL;

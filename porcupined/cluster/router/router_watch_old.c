@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "porcupined/cluster/router/router_state.h"
+#include "porcupined/mail/mirror.h"
 #include "porcupined/mail/wire/rows.h"
 
 bool router_old_watch_continues(const struct router_call *call)
@@ -116,4 +117,40 @@ int router_old_watch_accept(struct router_call *call)
 	watch->step_generation = call->generation;
 	watch->step_tries = call->tries;
 	return -EREMOTE;
+}
+
+/* ---- events ---- */
+
+/* Returns whether the owner knows the message, which it does after an arrival. */
+static bool lsn_is_known(struct keel_buffer *lsns, uint64_t lsn, bool arrives)
+{
+	size_t offset;
+
+	if (mirror_array_find(lsns, sizeof(lsn), lsn, &offset))
+		return true;
+	if (arrives)
+		mirror_array_insert(lsns, offset, &lsn, sizeof(lsn));
+	return arrives;
+}
+
+void router_old_watch_remember(struct router_watch *watch)
+{
+	size_t n;
+	const struct store_message *messages = mail_changes_messages(watch->changes, &n);
+
+	keel_buffer_free(&watch->known_lsns);
+	watch->is_inexact = !watch->changes->is_exact;
+	for (size_t i = 0; watch->is_inexact && i < n; i++)
+		lsn_is_known(&watch->known_lsns, messages[i].lsn, true);
+}
+
+/*
+ * The listing's MODSEQ is that of its messages, so it does not cover the last changes of a message that it lacks. Their
+ * events would report an expunge twice, or that of a message which the owner has never seen.
+ */
+bool router_old_watch_admits(struct router_watch *watch, const struct router_event *e)
+{
+	if (!watch->is_inexact || watch->known_lsns.failed)
+		return true;
+	return lsn_is_known(&watch->known_lsns, e->message.lsn, e->event == STORE_ARRIVED);
 }

@@ -70,6 +70,36 @@ START_TEST(a_watch_reports_what_it_has_missed)
 }
 END_TEST
 
+/* The last three are the steps of a move to a node of the previous release. */
+enum { OLD_MOVE_REQUESTS = 5 };
+
+START_TEST(changes_between_the_steps_of_a_move_are_reported_once)
+{
+	struct store_message messages[3];
+
+	for (size_t i = 0; i < 2; i++)
+		messages[i] = message_deliver(2, &anna, 10);
+	watcher_start(&w, 0, &anna, anna.id);
+	move_begin(MOVE_LINK);
+	site_cut(0, 1);
+	site_cut(0, 2);
+	site_park(0, (unsigned)_i);
+	site_serve(0, 4);
+	site_connect(0, 2);
+	AWAIT(site_has_parked(0));
+	messages[2] = message_deliver(2, &anna, 10);
+	message_flag(2, &anna, &messages[0], STORE_SEEN, NULL);
+	message_flag(2, &anna, &messages[1], STORE_SEEN, NULL);
+	message_expunge(2, &anna, &messages[1]);
+	message_expunge(2, &anna, &messages[2]);
+	site_unpark(0);
+	messages[1] = message_deliver(0, &anna, 10);
+	message_flag(0, &anna, &messages[1], STORE_SEEN, NULL);
+	message_expunge(0, &anna, &messages[0]);
+	watcher_check(&w, 2);
+}
+END_TEST
+
 /* Opens INBOX on node 0, by its name. Returns the error, and leaves the changes ready for the next call. */
 static int changes_get(struct mail_changes *changes)
 {
@@ -361,6 +391,7 @@ static TCase *upgrade_cases(void)
 	tcase_add_test(tc, a_watch_reports_that_its_mailbox_went_meanwhile);
 	tcase_add_test(tc, keywords_are_at_hand_while_a_remote_mailbox_is_watched);
 	tcase_add_test(tc, a_view_stays_right_while_routes_change_at_random);
+	tcase_add_loop_test(tc, changes_between_the_steps_of_a_move_are_reported_once, 1, OLD_MOVE_REQUESTS + 1);
 	return tc;
 }
 

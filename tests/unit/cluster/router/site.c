@@ -32,7 +32,8 @@ struct node {
 	struct mail *router;
 	struct replica replicas[SHARDS];
 	atomic_bool lags, halted, idle;
-	atomic_uint requests;
+	atomic_uint requests, park_at;
+	struct errand *_Atomic parked;
 	atomic_int references;
 };
 
@@ -266,7 +267,9 @@ static int host_send(struct mail_host *host, uint64_t id, const void *data, size
 	node->requests += !cut && errand->data[0] == ROUTER_REQUEST;
 	if (len > site.message_max)
 		site.message_max = len;
-	if (cut || site.muted[node->index][id - 1] || !host_post(&errand->node->host, &errand->post))
+	if (!cut && errand->data[0] == ROUTER_REQUEST && node->requests == node->park_at)
+		node->parked = errand;
+	else if (cut || site.muted[node->index][id - 1] || !host_post(&errand->node->host, &errand->post))
 		free(errand);
 	return cut ? -ENOTCONN : 0;
 }
@@ -464,6 +467,23 @@ void site_retire(unsigned node)
 unsigned site_requests(unsigned node)
 {
 	return site.nodes[node].requests;
+}
+
+void site_park(unsigned node, unsigned nth)
+{
+	site.nodes[node].park_at = site.nodes[node].requests + nth;
+}
+
+bool site_has_parked(unsigned node)
+{
+	return site.nodes[node].parked;
+}
+
+void site_unpark(unsigned node)
+{
+	struct errand *errand = atomic_exchange(&site.nodes[node].parked, NULL);
+
+	REQUIRE(host_post(&errand->node->host, &errand->post));
 }
 
 size_t site_message_max(void)

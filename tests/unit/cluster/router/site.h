@@ -36,6 +36,10 @@ void site_mute(unsigned from, unsigned to);
 void site_avoid(unsigned node, enum mail_peer state);
 void site_cut(unsigned a, unsigned b);
 void site_connect(unsigned a, unsigned b);
+/* The node's nth request from now, counted from 1, waits on its link until site_unpark(). */
+void site_park(unsigned node, unsigned nth);
+bool site_has_parked(unsigned node);
+void site_unpark(unsigned node);
 /* Waits until no router has a call running at a replica. */
 void site_drain(void);
 /* Returns when the node may stop. */
