@@ -274,7 +274,7 @@ def prefixes(count, packets):
 	deadline = time.monotonic() + 30
 	wrong = dict(changes.turned)
 	while wrong:
-		number = sent
+		number, is_last = sent, time.monotonic() > deadline
 		for i, turned in list(wrong.items()):
 			number += 1
 			left.send(frame4(number, target=f"10.{i >> 8}.{i & 255}.1"))
@@ -283,7 +283,7 @@ def prefixes(count, packets):
 				fail("lost after the changes")
 			if got[number][5] == neighbour(i) ^ turned:
 				del wrong[i]
-		if time.monotonic() > deadline:
+		if wrong and is_last:
 			fail(f"{len(wrong)} changes did not reach the packets")
 	print(f"{sent} packets to {count} prefixes by 256 neighbours, while {changes.made / changes.seconds:.0f} routes a second changed: none lost, none astray")
 
