@@ -98,6 +98,7 @@ class Client:
 		self.far = f"{work}/p0"
 		self.replies = 0  # of the cache, with the right item
 		self.cold = HOT_KEYS
+		self.rate: float = RATE
 		threading.Thread(target=self.listen, daemon=True).start()
 
 	def listen(self) -> None:
@@ -106,7 +107,7 @@ class Client:
 			self.replies += bool(found and found[2] == item(int(found[1])))
 
 	def send(self, port: int, payloads: Iterable[bytes]) -> None:
-		"""At RATE; a sender that has fallen behind does not catch up with a burst."""
+		"""At the client's rate; a sender that has fallen behind does not catch up with a burst."""
 		ethernet = bytes.fromhex((HOST_MAC + CLIENT_MAC).replace(":", "")) + b"\x08\0"
 		addresses = socket.inet_aton(CLIENT) + socket.inet_aton(HOST)
 		due = time.monotonic()
@@ -115,7 +116,7 @@ class Client:
 			checksum = struct.pack("!H", -int.from_bytes(ip + addresses, "big") % 0xffff)
 			udp = struct.pack("!4H", 4000, port, 8 + len(payload), 0)
 			self.cable.sendto(ethernet + ip + checksum + addresses + udp + payload, self.far)
-			due = max(due + 1 / RATE, time.monotonic())
+			due = max(due + 1 / self.rate, time.monotonic())
 			time.sleep(max(due - time.monotonic(), 0))
 
 	def flood(self, count: int) -> None:
@@ -186,6 +187,7 @@ class Pair:
 	def cache_start(self, mode: str) -> None:
 		"""Returns when the hot keys have been asked for, and their replies have reached the extension."""
 		self.app_start(f"cache {mode} --memcached 127.0.0.1:11311 --ttl 3600 {HOST}:{CACHE_PORT}")
+		self.client.cold = HOT_KEYS
 		for _ in range(3):
 			self.client.get(range(HOT_KEYS))
 
