@@ -148,7 +148,7 @@ static void series_send(const struct notifying *notifying, const struct recipien
 		if (attendee_invited(part, model))
 			part_request(notifying, &outgoing, part);
 		else if (!itip_object_excludes(notifying->change->after, part->id))
-			itip_outgoing_exclude(&outgoing, part->id);
+			itip_outgoing_exclude(&outgoing, part);
 	}
 	itip_outgoing_send(&outgoing);
 }
@@ -166,9 +166,12 @@ static void series_notify(struct notifying *notifying)
 			later = first + 1;
 		if (recipient->series == NEED_NOTHING || recipient->series == NEED_CANCEL)
 			continue;
-		ITIP_EACH_PART(part, change->after)
+		ITIP_EACH_PART(part, change->after) {
 			if (attendee_invited(part, recipient))
 				recipient->view = itip_digest(recipient->view, &part->id, sizeof(part->id));
+			else if (attendee_invited(itip_part_for(change->before, part->id), recipient))
+				part->is_left = true;
+		}
 	}
 	EACH_RECIPIENT(model, notifying) {
 		if (model->series == NEED_NOTHING || model->is_sent || change->itip->error)

@@ -325,6 +325,13 @@ struct itip_attendee *itip_attendee_find(const struct itip_part *part, const cha
 	return bsearch(&key, part->attendees, part->n_attendees, sizeof(key), attendee_compare);
 }
 
+bool itip_part_names(struct itip *itip, const struct itip_part *part, const char *self)
+{
+	const struct itip_attendee *own = itip_attendee_find(part, self);
+
+	return own && !content_parameter(&itip->content, own->line, ITIP_ADDED);
+}
+
 int64_t itip_attendee_stamp(struct itip *itip, const struct itip_attendee *attendee)
 {
 	const char *stamp = attendee ? content_parameter(&itip->content, attendee->line, ITIP_STAMP) : NULL;

@@ -22,6 +22,9 @@
 #define ITIP_STAMP ITIP_PRIVATE "STAMP"         /* parameter of ATTENDEE: the DTSTAMP of the last reply */
 #define ITIP_ADDED ITIP_PRIVATE "ADDED"         /* parameter of an ATTENDEE that the invitation lacked */
 
+/* Parameter of a message's EXDATE: the instance takes place, and a member of a group may be invited to it otherwise. */
+#define ITIP_UNINVITED "X-OSNC-UNINVITED"
+
 /* RFC 6638, 3.2.9 */
 #define ITIP_STATUS "SCHEDULE-STATUS"
 #define ITIP_STATUS_SENT "1.1"
@@ -57,7 +60,8 @@ struct itip_part {
 
 	/* For the decision at work. */
 	bool is_due;    /* a message must carry this part */
-	bool is_spared; /* the cancellation does not apply to it */
+	bool is_spared; /* the cancellation or exclusion does not apply to it */
+	bool is_left;   /* by an attendee who learns so from a message with the series */
 };
 
 /* A zeroed one stands for an absent object. */
@@ -125,6 +129,8 @@ struct itip_part *itip_part_find(const struct itip_object *object, int64_t id);
 /* The part that describes an instance: its override, or else the master. NULL for an excluded one. */
 struct itip_part *itip_part_for(const struct itip_object *object, int64_t id);
 struct itip_attendee *itip_attendee_find(const struct itip_part *part, const char *address);
+/* Whether the organizer has listed the user, who may else have been added as the member of a group. */
+bool itip_part_names(struct itip *itip, const struct itip_part *part, const char *self);
 bool itip_line_is_served(struct itip *itip, const struct content_line *line);
 int64_t itip_attendee_stamp(struct itip *itip, const struct itip_attendee *attendee);
 

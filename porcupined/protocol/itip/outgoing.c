@@ -122,9 +122,10 @@ void itip_outgoing_add_reply(struct itip_outgoing *outgoing, const struct itip_p
 	content_set_parameter(&outgoing->content, attendee, "RSVP", NULL);
 }
 
-void itip_outgoing_exclude(struct itip_outgoing *outgoing, int64_t id)
+void itip_outgoing_exclude(struct itip_outgoing *outgoing, const struct itip_part *part)
 {
 	const struct content_line *start;
+	struct content_line *line;
 	char value[CALENDAR_TIME_SIZE];
 	struct calendar_time like;
 
@@ -133,8 +134,10 @@ void itip_outgoing_exclude(struct itip_outgoing *outgoing, int64_t id)
 	start = content_find(outgoing->object->master->line, "DTSTART");
 	if (!calendar_time_read(&outgoing->itip->content, start, NULL, &like))
 		return;
-	calendar_time_format(&like, id, value);
-	content_add(&outgoing->content, outgoing->first, "EXDATE", start->parameters, value);
+	calendar_time_format(&like, part->id, value);
+	line = content_add(&outgoing->content, outgoing->first, "EXDATE", start->parameters, value);
+	if (!part->is_cancelled && !part->is_left)
+		content_set_parameter(&outgoing->content, line, ITIP_UNINVITED, "TRUE");
 }
 
 void itip_outgoing_send(struct itip_outgoing *outgoing)

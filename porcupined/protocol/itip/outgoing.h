@@ -26,8 +26,8 @@ struct itip_outgoing {
 void itip_outgoing_add(struct itip_outgoing *outgoing, const struct itip_part *part, int64_t id, int64_t sequence);
 void itip_outgoing_add_reply(struct itip_outgoing *outgoing, const struct itip_part *part, int64_t id,
 			     enum itip_answer answer);
-/* Takes an instance out of the series, whose master was added first. */
-void itip_outgoing_exclude(struct itip_outgoing *outgoing, int64_t id);
+/* Takes an override's instance out of the series, whose master was added first. */
+void itip_outgoing_exclude(struct itip_outgoing *outgoing, const struct itip_part *part);
 /* Appends to itip->mails unless no part was added, and frees the message. */
 void itip_outgoing_send(struct itip_outgoing *outgoing);
 

@@ -8,8 +8,8 @@
 struct receiving {
 	struct itip *itip;
 	struct itip_object *message, *stored;
-	const char *self;
-	const char *first_sender; /* or NULL */
+	const char *self, *stored_self; /* the user's address in each */
+	const char *first_sender;       /* or NULL */
 };
 
 /* The message's own SENT-BY proves nothing, since any sender can write one. */
@@ -173,6 +173,28 @@ static bool override_is_later(const struct receiving *receiving, const struct it
 	       old->exchanged.sequence >= master->written.sequence;
 }
 
+/* The series of a group lacks the instances to which only its member is invited. */
+static void overrides_spare(const struct receiving *receiving)
+{
+	const struct itip_part *master = receiving->message->master;
+	struct content *content = &receiving->itip->content;
+	struct calendar_time time;
+
+	CONTENT_EACH(line, master->line, "EXDATE") {
+		struct itip_part *old;
+
+		if (!content_parameter(content, line, ITIP_UNINVITED) ||
+		    !calendar_time_read(content, line, NULL, &time))
+			continue;
+		content_set_parameter(content, line, ITIP_UNINVITED, NULL);
+		old = itip_part_find(receiving->stored, itip_time_id(&time, master->is_all_day));
+		if (!old || old->is_cancelled)
+			continue;
+		old->is_spared = true;
+		content_remove(line);
+	}
+}
+
 static void series_replace(const struct receiving *receiving)
 {
 	struct itip_object *message = receiving->message, *stored = receiving->stored;
@@ -189,11 +211,19 @@ static void series_replace(const struct receiving *receiving)
 			continue;
 		/* Some clients expect the master first, so each override moves behind it. */
 		content_remove(old->line);
-		if (is_later)
+		if (is_later || old->is_spared)
 			content_copy(&receiving->itip->content, stored->calendar, old->line);
 		else
 			override_rebuild(receiving, old);
 	}
+}
+
+/* When a group replaces its member, other servers give the member's cancellation the revision of the request. */
+static bool group_replaces(const struct receiving *receiving, const struct itip_part *part,
+			   const struct itip_part *base)
+{
+	return !part->is_cancelled && itip_part_names(receiving->itip, base, receiving->stored_self) &&
+	       !itip_part_names(receiving->itip, part, receiving->self);
 }
 
 static enum itip_outcome part_compare(const struct receiving *receiving, const struct itip_part *part)
@@ -201,6 +231,8 @@ static enum itip_outcome part_compare(const struct receiving *receiving, const s
 	const struct itip_part *base = itip_part_find(receiving->stored, part->id) ?: receiving->stored->master;
 	const int order = base ? itip_revision_compare(part->written, base->exchanged) : 1;
 
+	if (!order && base->is_cancelled && group_replaces(receiving, part, base))
+		return ITIP_OUTCOME_UPDATED;
 	if (order < 0 || (!order && base->is_cancelled && !part->is_cancelled))
 		return ITIP_OUTCOME_OUTDATED;
 	if (!base || base->id != part->id)
@@ -219,6 +251,8 @@ static enum itip_outcome request_apply(struct receiving *receiving)
 	enum itip_outcome outcome = ITIP_OUTCOME_OUTDATED;
 
 	self_add(receiving);
+	if (receiving->message->master)
+		overrides_spare(receiving);
 	if (!receiving->stored->n_parts) {
 		ITIP_EACH_PART(part, receiving->message)
 			part_prepare(receiving, part);
@@ -271,10 +305,6 @@ static enum itip_outcome series_cancel(const struct receiving *receiving, struct
 
 		if (old->is_cancelled || old->is_spared || override_is_later(receiving, old))
 			continue;
-		if (!stored->master && itip_revision_compare(revision, old->exchanged) < 0) {
-			outcome = outcome == ITIP_OUTCOME_APPLIED ? ITIP_OUTCOME_OUTDATED : outcome;
-			continue;
-		}
 		line_cancel(receiving, old->line, old == stored->master ? revision : own);
 		outcome = ITIP_OUTCOME_CANCELLED;
 	}
@@ -362,7 +392,8 @@ int itip_receive(struct itip *itip, const struct itip_message *message, struct i
 		message->object->is_of_days = true;
 		itip_object_index(itip, message->object);
 	}
-	own = itip_attendee_find(itip_part_for(&stored, message->object->parts->id), itip_object_self(itip, &stored));
+	receiving.stored_self = itip_object_self(itip, &stored);
+	own = itip_attendee_find(itip_part_for(&stored, message->object->parts->id), receiving.stored_self);
 	receipt->own_answer = own ? own->answer : ITIP_NEEDS_ACTION;
 	receiving.first_sender = stored.n_parts ? content_value(stored.parts->line, ITIP_SENDER) : NULL;
 	receipt->is_from_stranger = author_is_stranger(&receiving, message);

@@ -10,13 +10,16 @@ struct removing {
 	/* These spare the look-ups for most overrides. */
 	const char *group;                 /* one that has the user */
 	const struct itip_part *groupless; /* none of whose remaining attendees is such a group */
+	bool is_overtaken;                 /* the message names the user, whom a request has already dropped */
 	bool has_changed;
 };
 
-/* RFC 5546, 3.2.5. Some senders omit STATUS when they cancel for everybody. */
-static bool part_removes(const struct itip_part *part, const char *organizer)
+/* RFC 5546, 3.2.5. Some senders omit STATUS when they cancel for everybody, and others set it for a removal. */
+static bool part_removes(const struct removing *removing, const struct itip_part *part)
 {
-	return !part->is_cancelled && part->n_attendees > (itip_attendee_find(part, organizer) ? 1 : 0);
+	if (part->is_cancelled && !removing->is_overtaken)
+		return false;
+	return part->n_attendees > (itip_attendee_find(part, removing->stored->organizer) ? 1 : 0);
 }
 
 static bool group_remains(struct removing *removing, const struct itip_part *part)
@@ -47,10 +50,8 @@ static bool group_remains(struct removing *removing, const struct itip_part *par
 
 static bool user_remains(struct removing *removing, const struct itip_part *part)
 {
-	const struct itip_attendee *own = itip_attendee_find(part, removing->self);
-
-	if (own && !content_parameter(&removing->itip->content, own->line, ITIP_ADDED) &&
-	    !itip_attendee_find(removing->removed, own->address))
+	if (itip_part_names(removing->itip, part, removing->self) &&
+	    !itip_attendee_find(removing->removed, removing->self))
 		return true;
 	return group_remains(removing, part);
 }
@@ -110,7 +111,7 @@ static struct itip_part *instance_find(struct removing *removing, const struct i
 	removing->groupless = NULL;
 	if (!base || base->is_cancelled || !base_is_current(removed, base))
 		return NULL;
-	return part_removes(removed, removing->stored->organizer) && user_remains(removing, base) ? base : NULL;
+	return part_removes(removing, removed) && user_remains(removing, base) ? base : NULL;
 }
 
 static void instances_spare(struct removing *removing, const struct itip_object *cancel)
@@ -139,12 +140,17 @@ bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, str
 		.itip = itip, .stored = stored, .removed = cancel->master, .self = itip_object_self(itip, stored)
 	};
 
-	/* Other servers may send each attendee such a message when they cancel, and a group may refuse its own. */
-	if (itip_object_self(itip, cancel) && !itip_is_same(content_value(cancel->calendar, "PRODID"), ITIP_PRODUCT))
-		return false;
+	if (!itip_is_same(content_value(cancel->calendar, "PRODID"), ITIP_PRODUCT) && itip_object_self(itip, cancel)) {
+		const struct itip_part *base = itip_part_for(stored, cancel->parts->id);
+
+		/* Other servers may cancel with such a message for each attendee, and a group may refuse its own. */
+		if (!base || itip_part_names(itip, base, removing.self))
+			return false;
+		removing.is_overtaken = true;
+	}
 	if (!cancel->master)
 		instances_spare(&removing, cancel);
-	else if (part_removes(cancel->master, stored->organizer))
+	else if (part_removes(&removing, cancel->master))
 		series_spare(&removing);
 	return removing.has_changed;
 }

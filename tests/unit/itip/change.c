@@ -406,6 +406,25 @@ START_TEST(a_group_replaces_its_member)
 }
 END_TEST
 
+/* Again Dan stands for Bob's group, and is not invited to the moved instance. */
+START_TEST(a_group_leaves_its_member_an_instance)
+{
+#define MOVED(guests) EVENT(INSTANCE("03") ON("04") "SUMMARY:Moved\n" guests)
+	const struct itip_receipt receipt = { .sender = "ann@x.test" };
+
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob")) MOVED(GUEST("bob"))));
+	sends(put(ANN, CALENDAR(EVENT(DAILY GUEST("bob") GUEST("dan")) MOVED(GUEST("bob")))), "REQUEST dan");
+	assert_has(copy(DAN), "EXDATE");
+	ck_assert_int_eq(receive(BOB, office.mails[0], receipt), ITIP_OUTCOME_UPDATED);
+	assert_has(copy(BOB), "Moved");
+	assert_lacks(copy(BOB), "EXDATE");
+
+	sends(put(ANN, CALENDAR(EVENT(DAILY "SUMMARY:New\n" GUEST("bob") GUEST("dan")) MOVED(""))), "REQUEST bob dan");
+	assert_lacks(copy(BOB), "Moved");
+	assert_has(copy(BOB), "EXDATE");
+}
+END_TEST
+
 int main(void)
 {
 	const TTest *const tests[] = { invitation,
@@ -433,7 +452,8 @@ int main(void)
 				       own_title_stays_private,
 				       kinds_of_copies,
 				       a_member_stays_one_whatever_the_client_drops,
-				       a_group_replaces_its_member };
+				       a_group_replaces_its_member,
+				       a_group_leaves_its_member_an_instance };
 
 	return office_run("itip_change", tests, KEEL_COUNT(tests));
 }

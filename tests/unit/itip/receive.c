@@ -176,6 +176,39 @@ START_TEST(another_server_cancels_for_each_attendee)
 }
 END_TEST
 
+/* Both messages of the change have one revision. Exchange sets the STATUS, and sabre does not. */
+START_TEST(another_server_replaces_a_member_by_a_group)
+{
+#define NAMED EVENT(DAILY REVISION(1, "02") GUEST("cat"))
+#define REPLACED REMOVAL(2, DAILY, "a-group")
+	static const char *const removals[] = { REMOVAL(2, DAILY, "cat"),
+						REMOVAL(2, DAILY "STATUS:CANCELLED\n", "cat") };
+
+	for (size_t i = 0; i < 2 * KEEL_COUNT(removals); i++) {
+		office.copies[CAT] = NULL;
+		gives(CAT, "REQUEST", NAMED, FROM("ann"), ADDED);
+		if (i % 2) {
+			gives(CAT, "CANCEL", removals[i / 2], FROM("ann"), CANCELLED);
+			gives(CAT, "REQUEST", REMOVAL(2, DAILY, "cat"), FROM("ann"), OUTDATED);
+		}
+		gives(CAT, "REQUEST", REPLACED, FROM("ann"), UPDATED);
+		gives(CAT, "CANCEL", removals[i / 2], FROM("ann"), APPLIED);
+		assert_lacks(copy(CAT), "STATUS:CANCELLED");
+		gives(CAT, "CANCEL", REMOVAL(2, DAILY "STATUS:CANCELLED\n" GUEST("cat"), "a-group"), FROM("ann"),
+		      CANCELLED);
+		gives(CAT, "REQUEST", REPLACED, FROM("ann"), OUTDATED);
+	}
+}
+END_TEST
+
+START_TEST(the_guest_of_an_instance_gets_the_cancellation_of_the_series)
+{
+	gives(BOB, "REQUEST", EVENT(INSTANCE("03") ON("04") REVISION(2, "03") GUEST("bob")), FROM("ann"), ADDED);
+	gives(BOB, "CANCEL", EVENT(REVISION(1, "02") GUEST("bob")), FROM("ann"), APPLIED);
+	gives(BOB, "CANCEL", EVENT(REVISION(1, "04") GUEST("bob")), FROM("ann"), CANCELLED);
+}
+END_TEST
+
 START_TEST(an_override_lists_only_groups)
 {
 	gives(CAT, "REQUEST",
@@ -260,6 +293,8 @@ int main(void)
 				       invitation_of_a_group,
 				       removal_of_one_of_two_groups,
 				       another_server_cancels_for_each_attendee,
+				       another_server_replaces_a_member_by_a_group,
+				       the_guest_of_an_instance_gets_the_cancellation_of_the_series,
 				       an_override_lists_only_groups,
 				       removal_from_a_series_judges_each_override,
 				       a_stranger_is_named,
