@@ -332,6 +332,18 @@ bool itip_part_names(struct itip *itip, const struct itip_part *part, const char
 	return own && !content_parameter(&itip->content, own->line, ITIP_ADDED);
 }
 
+bool itip_part_names_more(struct itip *itip, const struct itip_part *part, const struct itip_part *other,
+			  const char *organizer)
+{
+	if (!itip_part_charge(itip, part))
+		return false;
+	ITIP_EACH_ATTENDEE(attendee, part)
+		if (!itip_is_same(attendee->address, organizer) && itip_part_names(itip, part, attendee->address) &&
+		    !itip_part_names(itip, other, attendee->address))
+			return true;
+	return false;
+}
+
 int64_t itip_attendee_stamp(struct itip *itip, const struct itip_attendee *attendee)
 {
 	const char *stamp = attendee ? content_parameter(&itip->content, attendee->line, ITIP_STAMP) : NULL;

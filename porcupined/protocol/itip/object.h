@@ -131,6 +131,9 @@ struct itip_part *itip_part_for(const struct itip_object *object, int64_t id);
 struct itip_attendee *itip_attendee_find(const struct itip_part *part, const char *address);
 /* Whether the organizer has listed the user, who may else have been added as the member of a group. */
 bool itip_part_names(struct itip *itip, const struct itip_part *part, const char *self);
+/* Whether the part names an attendee, other than the organizer, whom the other part does not name. */
+bool itip_part_names_more(struct itip *itip, const struct itip_part *part, const struct itip_part *other,
+			  const char *organizer);
 bool itip_line_is_served(struct itip *itip, const struct content_line *line);
 int64_t itip_attendee_stamp(struct itip *itip, const struct itip_attendee *attendee);
 
@@ -175,6 +178,9 @@ void itip_attendee_change(struct itip *itip, struct itip_object *before, struct 
 /* Sets the user's answer for the series and instances of the invitation, and replies. */
 void itip_attendee_answer(struct itip *itip, struct itip_object *stored, const struct itip_object *invitation,
 			  enum itip_answer answer);
+bool itip_message_is_ours(const struct itip_object *message);
+/* Whether a message with a master is newer than a stored override, which a still later series may have spared. */
+bool itip_override_lags(const struct itip_part *old, const struct itip_object *message);
 /* Sets is_spared in the parts to which the user is invited despite the CANCEL. Returns whether it has edited any. */
 bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, struct itip_object *stored);
 enum itip_outcome itip_reply_apply(struct itip *itip, const struct itip_message *message, struct itip_object *stored,

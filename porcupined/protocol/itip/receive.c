@@ -1,16 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Applies an organizer's request or cancellation to the attendee's copy (RFC 5546, 3.2.2 and 3.2.5). */
-#include "porcupined/protocol/itip/object.h"
+/* Applies an organizer's request to the attendee's copy (RFC 5546, 3.2.2), and judges each message's sender. */
+#include "porcupined/protocol/itip/receive.h"
 #include "tools/lib/keel/cleanup.h"
 
 #define ZONES_MAX 100u /* of an object */
-
-struct receiving {
-	struct itip *itip;
-	struct itip_object *message, *stored;
-	const char *self, *stored_self; /* the user's address in each */
-	const char *first_sender;       /* or NULL */
-};
 
 /* The message's own SENT-BY proves nothing, since any sender can write one. */
 static bool sender_may_update(const struct receiving *receiving, const char *sender)
@@ -101,7 +94,7 @@ static void personal_lines_keep(const struct receiving *receiving, struct conten
 			      content_parameter(content, content_find(base->line, "ORGANIZER"), "SCHEDULE-AGENT"));
 }
 
-static void state_set(const struct receiving *receiving, struct content_line *line, struct itip_revision revision)
+void itip_state_set(const struct receiving *receiving, struct content_line *line, struct itip_revision revision)
 {
 	itip_revision_set(receiving->itip, line, revision);
 	content_set(&receiving->itip->content, line, ITIP_RECIPIENT, receiving->itip->address);
@@ -120,7 +113,7 @@ static void part_prepare(const struct receiving *receiving, struct itip_part *pa
 
 	if (base || receiving->stored->master)
 		personal_lines_keep(receiving, part->line, base ?: receiving->stored->master);
-	state_set(receiving, part->line, part->written);
+	itip_state_set(receiving, part->line, part->written);
 	if (!own || itip->error)
 		return;
 	/* The sender cannot accept for the user. A refusal stands when the user has deleted the event. */
@@ -164,8 +157,7 @@ static void override_rebuild(const struct receiving *receiving, const struct iti
 	content_copy(&itip->content, line, own->line);
 }
 
-/* Whether a stored override came in a later message than the series, which has been overtaken. */
-static bool override_is_later(const struct receiving *receiving, const struct itip_part *old)
+bool itip_override_is_later(const struct receiving *receiving, const struct itip_part *old)
 {
 	const struct itip_part *master = receiving->message->master;
 
@@ -201,11 +193,11 @@ static void series_replace(const struct receiving *receiving)
 
 	ITIP_EACH_PART(part, message) {
 		part_prepare(receiving, part);
-		if (!override_is_later(receiving, itip_part_find(stored, part->id)))
+		if (!itip_override_is_later(receiving, itip_part_find(stored, part->id)))
 			part_store(receiving, part);
 	}
 	ITIP_EACH_PART(old, stored) {
-		const bool is_later = override_is_later(receiving, old);
+		const bool is_later = itip_override_is_later(receiving, old);
 
 		if (!is_later && itip_part_find(message, old->id))
 			continue;
@@ -218,12 +210,14 @@ static void series_replace(const struct receiving *receiving)
 	}
 }
 
-/* When a group replaces its member, other servers give the member's cancellation the revision of the request. */
-static bool group_replaces(const struct receiving *receiving, const struct itip_part *part,
-			   const struct itip_part *base)
+/* A change of the attendees can reach the user twice, as a removal and as a request of the same revision. */
+static bool attendees_differ(const struct receiving *receiving, const struct itip_part *part,
+			     const struct itip_part *base)
 {
-	return !part->is_cancelled && itip_part_names(receiving->itip, base, receiving->stored_self) &&
-	       !itip_part_names(receiving->itip, part, receiving->self);
+	const char *organizer = receiving->stored->organizer;
+
+	return itip_part_names_more(receiving->itip, part, base, organizer) ||
+	       itip_part_names_more(receiving->itip, base, part, organizer);
 }
 
 static enum itip_outcome part_compare(const struct receiving *receiving, const struct itip_part *part)
@@ -231,10 +225,10 @@ static enum itip_outcome part_compare(const struct receiving *receiving, const s
 	const struct itip_part *base = itip_part_find(receiving->stored, part->id) ?: receiving->stored->master;
 	const int order = base ? itip_revision_compare(part->written, base->exchanged) : 1;
 
-	if (!order && base->is_cancelled && group_replaces(receiving, part, base))
-		return ITIP_OUTCOME_UPDATED;
-	if (order < 0 || (!order && base->is_cancelled && !part->is_cancelled))
+	if (order < 0)
 		return ITIP_OUTCOME_OUTDATED;
+	if (!order && base->is_cancelled && !part->is_cancelled)
+		return attendees_differ(receiving, part, base) ? ITIP_OUTCOME_UPDATED : ITIP_OUTCOME_OUTDATED;
 	if (!base || base->id != part->id)
 		return ITIP_OUTCOME_UPDATED;
 	if (!order)
@@ -266,6 +260,8 @@ static enum itip_outcome request_apply(struct receiving *receiving)
 			series_replace(receiving);
 			return outcome;
 		}
+		if (itip_exclusions_apply(receiving))
+			outcome = ITIP_OUTCOME_UPDATED;
 		if (outcome == ITIP_OUTCOME_OUTDATED)
 			return outcome;
 	}
@@ -281,73 +277,6 @@ static enum itip_outcome request_apply(struct receiving *receiving)
 		itip_instance_include(receiving->itip, receiving->stored, part->id);
 	}
 	return outcome;
-}
-
-/* The event stays, so that the user sees the cancellation and an earlier request cannot bring the event back. */
-static void line_cancel(const struct receiving *receiving, struct content_line *line, struct itip_revision revision)
-{
-	content_set(&receiving->itip->content, line, "STATUS", "CANCELLED");
-	content_remove_all(line, "VALARM");
-	itip_sequence_set(&receiving->itip->content, line, revision.sequence);
-	state_set(receiving, line, revision);
-}
-
-static enum itip_outcome series_cancel(const struct receiving *receiving, struct itip_revision revision)
-{
-	const struct itip_object *stored = receiving->stored;
-	enum itip_outcome outcome = ITIP_OUTCOME_APPLIED;
-
-	if (stored->master && itip_revision_compare(revision, stored->master->exchanged) < 0)
-		return ITIP_OUTCOME_OUTDATED;
-	ITIP_EACH_PART(old, stored) {
-		/* Each override counts its own SEQUENCE. */
-		const struct itip_revision own = { .sequence = old->exchanged.sequence, .stamp = revision.stamp };
-
-		if (old->is_cancelled || old->is_spared || override_is_later(receiving, old))
-			continue;
-		line_cancel(receiving, old->line, old == stored->master ? revision : own);
-		outcome = ITIP_OUTCOME_CANCELLED;
-	}
-	return outcome;
-}
-
-static enum itip_outcome instances_cancel(const struct receiving *receiving)
-{
-	enum itip_outcome outcome = ITIP_OUTCOME_APPLIED;
-	const struct itip_object *stored = receiving->stored;
-	struct itip *itip = receiving->itip;
-
-	ITIP_EACH_PART(part, receiving->message) {
-		const struct itip_part *base = itip_part_for(stored, part->id);
-		struct content_line *line = base ? base->line : NULL;
-
-		if (!base || base->is_cancelled || base->is_spared)
-			continue;
-		if (itip_revision_compare(part->written, base->exchanged) < 0) {
-			outcome = outcome == ITIP_OUTCOME_APPLIED ? ITIP_OUTCOME_OUTDATED : outcome;
-			continue;
-		}
-		if (base == stored->master && !itip_instance_exists(itip, base, part->id))
-			continue;
-		if (base == stored->master)
-			line = itip_part_copy(itip, &itip->content, stored->calendar, base, part->id);
-		content_set_parameter(&itip->content, content_find(line, "RECURRENCE-ID"), "RANGE",
-				      content_parameter(&itip->content, content_find(part->line, "RECURRENCE-ID"),
-							"RANGE"));
-		line_cancel(receiving, line, part->written);
-		outcome = ITIP_OUTCOME_CANCELLED;
-	}
-	return outcome;
-}
-
-static enum itip_outcome cancel_apply(const struct receiving *receiving)
-{
-	const bool is_edited = itip_removal_spare(receiving->itip, receiving->message, receiving->stored);
-	const struct itip_part *master = receiving->message->master;
-	const enum itip_outcome outcome = master ? series_cancel(receiving, master->written)
-						 : instances_cancel(receiving);
-
-	return is_edited && outcome != ITIP_OUTCOME_CANCELLED ? ITIP_OUTCOME_UPDATED : outcome;
 }
 
 static enum itip_outcome organizer_message_apply(struct receiving *receiving, enum itip_method method,
@@ -374,7 +303,7 @@ static enum itip_outcome organizer_message_apply(struct receiving *receiving, en
 	if (!receipt->is_confirmed && !sender_may_update(receiving, receipt->sender))
 		return ITIP_OUTCOME_NOT_ORGANIZER;
 	if (method == ITIP_CANCEL)
-		return cancel_apply(receiving);
+		return itip_cancel_apply(receiving);
 	return request_apply(receiving);
 }
 
@@ -392,8 +321,7 @@ int itip_receive(struct itip *itip, const struct itip_message *message, struct i
 		message->object->is_of_days = true;
 		itip_object_index(itip, message->object);
 	}
-	receiving.stored_self = itip_object_self(itip, &stored);
-	own = itip_attendee_find(itip_part_for(&stored, message->object->parts->id), receiving.stored_self);
+	own = itip_attendee_find(itip_part_for(&stored, message->object->parts->id), itip_object_self(itip, &stored));
 	receipt->own_answer = own ? own->answer : ITIP_NEEDS_ACTION;
 	receiving.first_sender = stored.n_parts ? content_value(stored.parts->line, ITIP_SENDER) : NULL;
 	receipt->is_from_stranger = author_is_stranger(&receiving, message);

@@ -10,9 +10,21 @@ struct removing {
 	/* These spare the look-ups for most overrides. */
 	const char *group;                 /* one that has the user */
 	const struct itip_part *groupless; /* none of whose remaining attendees is such a group */
-	bool is_overtaken;                 /* the message names the user, whom a request has already dropped */
+	bool is_overtaken;                 /* the copy has the request of the same change */
 	bool has_changed;
 };
+
+bool itip_message_is_ours(const struct itip_object *message)
+{
+	return itip_is_same(content_value(message->calendar, "PRODID"), ITIP_PRODUCT);
+}
+
+/* Only our own messages give a series and its overrides one revision. */
+bool itip_override_lags(const struct itip_part *old, const struct itip_object *message)
+{
+	return old->id != ITIP_MASTER && old->exchanged.stamp && itip_message_is_ours(message) &&
+	       itip_revision_compare(old->exchanged, message->master->written) < 0;
+}
 
 /* RFC 5546, 3.2.5. Some senders omit STATUS when they cancel for everybody, and others set it for a removal. */
 static bool part_removes(const struct removing *removing, const struct itip_part *part)
@@ -62,6 +74,8 @@ static void part_spare(struct removing *removing, struct itip_part *part)
 	struct content *content = &removing->itip->content;
 
 	part->is_spared = true;
+	if (removing->is_overtaken)
+		return;
 	ITIP_EACH_ATTENDEE(attendee, part) {
 		if (!itip_attendee_find(removing->removed, attendee->address) ||
 		    itip_is_same(attendee->address, removing->stored->organizer) ||
@@ -80,14 +94,15 @@ static bool base_is_current(const struct itip_part *removed, const struct itip_p
 	return !base || itip_revision_compare(removed->written, base->exchanged) >= 0;
 }
 
-static void series_spare(struct removing *removing)
+static void series_spare(struct removing *removing, const struct itip_object *cancel)
 {
 	const struct itip_part *master = removing->stored->master;
 	const int64_t stamp = removing->removed->written.stamp;
+	const bool is_current = base_is_current(removing->removed, master);
 
-	if (!base_is_current(removing->removed, master))
-		return;
 	ITIP_EACH_PART(part, removing->stored) {
+		if (!is_current && !itip_override_lags(part, cancel))
+			continue;
 		if (part->is_cancelled || !user_remains(removing, part))
 			continue;
 		part->is_spared = part != master && part->exchanged.stamp > stamp;
@@ -140,17 +155,18 @@ bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, str
 		.itip = itip, .stored = stored, .removed = cancel->master, .self = itip_object_self(itip, stored)
 	};
 
-	if (!itip_is_same(content_value(cancel->calendar, "PRODID"), ITIP_PRODUCT) && itip_object_self(itip, cancel)) {
-		const struct itip_part *base = itip_part_for(stored, cancel->parts->id);
+	if (!itip_message_is_ours(cancel)) {
+		const struct itip_part *first = cancel->parts, *base = itip_part_for(stored, first->id);
 
+		removing.is_overtaken = base && first->written.sequence <= base->exchanged.sequence &&
+					itip_part_names_more(itip, first, base, stored->organizer);
 		/* Other servers may cancel with such a message for each attendee, and a group may refuse its own. */
-		if (!base || itip_part_names(itip, base, removing.self))
+		if (!removing.is_overtaken && itip_object_self(itip, cancel))
 			return false;
-		removing.is_overtaken = true;
 	}
 	if (!cancel->master)
 		instances_spare(&removing, cancel);
 	else if (part_removes(&removing, cancel->master))
-		series_spare(&removing);
+		series_spare(&removing, cancel);
 	return removing.has_changed;
 }

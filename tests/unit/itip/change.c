@@ -425,6 +425,38 @@ START_TEST(a_group_leaves_its_member_an_instance)
 }
 END_TEST
 
+/* Cat is in both groups. The last change arrives first, and spares the instance that an earlier one takes. */
+START_TEST(an_overtaken_series_still_takes_an_instance)
+{
+#define TITLED(title, guests) EVENT(DAILY "SUMMARY:" title "\n" GUEST("a-group") guests)
+	static const char *const changes[][2] = {
+		{ CALENDAR(TITLED("B", "") MOVED("")), CALENDAR(TITLED("C", "") MOVED("")) },
+		{ CALENDAR(TITLED("B", GUEST("b-group")) MOVED("")),
+		  CALENDAR(TITLED("C", GUEST("b-group")) MOVED("")) },
+	};
+	const struct itip_receipt receipt = { .sender = "ann@x.test", .is_known = true };
+
+	office.is_mail_held = true;
+	for (size_t i = 0; i < KEEL_COUNT(changes); i++) {
+		const char *late, *text;
+
+		office.copies[ANN] = office.copies[CAT] = NULL;
+		put(ANN, CALENDAR(TITLED("A", GUEST("b-group")) MOVED(GUEST("b-group"))));
+		receive(CAT, office.mails[1], receipt);
+		put(ANN, changes[i][0]);
+		late = office.mails[office.n_mails - 1];
+		put(ANN, changes[i][1]);
+		ck_assert_int_eq(receive(CAT, office.mails[0], receipt), ITIP_OUTCOME_UPDATED);
+		assert_has(copy(CAT), "Moved");
+		assert_lacks(copy(CAT), "STATUS:CANCELLED");
+		receive(CAT, late, receipt);
+		text = copy(CAT);
+		assert_has(text, "STATUS:CANCELLED");
+		ck_assert(strstr(text, "STATUS:CANCELLED") > strstr(text, "Moved"));
+	}
+}
+END_TEST
+
 int main(void)
 {
 	const TTest *const tests[] = { invitation,
@@ -453,7 +485,8 @@ int main(void)
 				       kinds_of_copies,
 				       a_member_stays_one_whatever_the_client_drops,
 				       a_group_replaces_its_member,
-				       a_group_leaves_its_member_an_instance };
+				       a_group_leaves_its_member_an_instance,
+				       an_overtaken_series_still_takes_an_instance };
 
 	return office_run("itip_change", tests, KEEL_COUNT(tests));
 }

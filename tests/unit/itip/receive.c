@@ -206,6 +206,27 @@ START_TEST(the_guest_of_an_instance_gets_the_cancellation_of_the_series)
 	gives(BOB, "REQUEST", EVENT(INSTANCE("03") ON("04") REVISION(2, "03") GUEST("bob")), FROM("ann"), ADDED);
 	gives(BOB, "CANCEL", EVENT(REVISION(1, "02") GUEST("bob")), FROM("ann"), APPLIED);
 	gives(BOB, "CANCEL", EVENT(REVISION(1, "04") GUEST("bob")), FROM("ann"), CANCELLED);
+
+	put(DAN, CALENDAR(EVENT(INSTANCE("03") ON("04") REVISION(2, "03") GUEST("dan"))));
+	gives(DAN, "CANCEL", EVENT(REVISION(1, "02") GUEST("dan")), FROM("ann"), APPLIED);
+}
+END_TEST
+
+START_TEST(another_server_expands_a_group)
+{
+	gives(CAT, "REQUEST", EVENT(DAILY REVISION(1, "02") GUEST("a-group")), FROM("ann"), ADDED);
+	gives(CAT, "REQUEST", REMOVAL(2, DAILY, "cat"), FROM("ann"), UPDATED);
+	gives(CAT, "CANCEL", REMOVAL(2, DAILY "STATUS:CANCELLED\n", "a-group"), FROM("ann"), APPLIED);
+	gives(CAT, "CANCEL", REMOVAL(3, DAILY "STATUS:CANCELLED\n", "a-group"), FROM("ann"), CANCELLED);
+}
+END_TEST
+
+START_TEST(a_second_cancellation_outranks_a_late_request)
+{
+	gives(BOB, "REQUEST", FIRST, FROM("ann"), ADDED);
+	gives(BOB, "CANCEL", REMOVAL(2, DAILY, "bob"), FROM("ann"), CANCELLED);
+	gives(BOB, "CANCEL", REMOVAL(4, DAILY "STATUS:CANCELLED\n", "bob"), FROM("ann"), CANCELLED);
+	gives(BOB, "REQUEST", REMOVAL(3, DAILY, "bob"), FROM("ann"), OUTDATED);
 }
 END_TEST
 
@@ -295,6 +316,8 @@ int main(void)
 				       another_server_cancels_for_each_attendee,
 				       another_server_replaces_a_member_by_a_group,
 				       the_guest_of_an_instance_gets_the_cancellation_of_the_series,
+				       another_server_expands_a_group,
+				       a_second_cancellation_outranks_a_late_request,
 				       an_override_lists_only_groups,
 				       removal_from_a_series_judges_each_override,
 				       a_stranger_is_named,
