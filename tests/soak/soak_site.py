@@ -137,8 +137,10 @@ class SoakSite(Site):
 				stack.callback(undo, self.config_write, node, usual)
 				self.config_write(node, scrub_period_set(usual))
 			removal = f"nat64ctl instance remove {INSTANCE}"  # a killed run leaves it
-			self.router(f"{removal}; nat64ctl instance add {INSTANCE} mode=stateful pool6={POOL6}/96")
+			# Transit mode needs the modules of nftables, which the router's policy does not admit.
+			self.router(f"{removal}; nat64ctl instance add {INSTANCE} mode=stateful transit=0 pool6={POOL6}/96")
 			stack.callback(undo, self.router, removal)
+			self.router("nat64ctl check")
 			token = self.ctl("api-token", "add", f"soak-{run}", "--role=read-only").split()[-1]
 			stack.callback(undo, self.ctl, "api-token", "remove", f"soak-{run}")
 			yield token
