@@ -2,6 +2,8 @@
 /* Applies an organizer's cancellation to the attendee's copy (RFC 5546, 3.2.5). */
 #include "porcupined/protocol/itip/receive.h"
 
+#include <sys/param.h>
+
 /* The event stays, so that the user sees the cancellation and an earlier request cannot bring the event back. */
 static void line_cancel(const struct receiving *receiving, struct content_line *line, struct itip_revision revision)
 {
@@ -34,7 +36,7 @@ static enum itip_outcome series_cancel(const struct receiving *receiving, struct
 
 	ITIP_EACH_PART(old, stored) {
 		/* Each override counts its own SEQUENCE. */
-		const struct itip_revision own = { .sequence = old->exchanged.sequence, .stamp = revision.stamp };
+		const struct itip_revision own = { old->exchanged.sequence, MAX(revision.stamp, old->exchanged.stamp) };
 
 		if (old->is_spared || itip_override_is_later(receiving, old))
 			continue;

@@ -166,12 +166,9 @@ static void series_notify(struct notifying *notifying)
 			later = first + 1;
 		if (recipient->series == NEED_NOTHING || recipient->series == NEED_CANCEL)
 			continue;
-		ITIP_EACH_PART(part, change->after) {
+		ITIP_EACH_PART(part, change->after)
 			if (attendee_invited(part, recipient))
 				recipient->view = itip_digest(recipient->view, &part->id, sizeof(part->id));
-			else if (attendee_invited(itip_part_for(change->before, part->id), recipient))
-				part->is_left = true;
-		}
 	}
 	EACH_RECIPIENT(model, notifying) {
 		if (model->series == NEED_NOTHING || model->is_sent || change->itip->error)

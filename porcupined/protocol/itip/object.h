@@ -22,7 +22,7 @@
 #define ITIP_STAMP ITIP_PRIVATE "STAMP"         /* parameter of ATTENDEE: the DTSTAMP of the last reply */
 #define ITIP_ADDED ITIP_PRIVATE "ADDED"         /* parameter of an ATTENDEE that the invitation lacked */
 
-/* Parameter of a message's EXDATE: the instance takes place, and a member of a group may be invited to it otherwise. */
+/* Parameter in a message: the instance of each such EXDATE takes place, but without each such ATTENDEE. */
 #define ITIP_UNINVITED "X-OSNC-UNINVITED"
 
 /* RFC 6638, 3.2.9 */
@@ -61,7 +61,6 @@ struct itip_part {
 	/* For the decision at work. */
 	bool is_due;    /* a message must carry this part */
 	bool is_spared; /* the cancellation or exclusion does not apply to it */
-	bool is_left;   /* by an attendee who learns so from a message with the series */
 };
 
 /* A zeroed one stands for an absent object. */
@@ -156,6 +155,8 @@ bool itip_instance_exists(struct itip *itip, const struct itip_part *master, int
 /* Adds a copy to the parent. Given a master and an instance's ID, the copy is an override for that instance. */
 struct content_line *itip_part_copy(struct itip *itip, struct content *content, struct content_line *parent,
 				    const struct itip_part *part, int64_t id);
+/* Gives an instance that the master describes an override of its own. The caller rebuilds the index. */
+void itip_instance_split(struct itip *itip, const struct itip_object *object, int64_t id);
 /* Removes the EXDATE of an instance from the lines of the master. */
 void itip_instance_include(struct itip *itip, const struct itip_object *object, int64_t id);
 /* Whether a line is one user's own business, such as an alarm. */
@@ -183,6 +184,8 @@ bool itip_message_is_ours(const struct itip_object *message);
 bool itip_override_lags(const struct itip_part *old, const struct itip_object *message);
 /* Sets is_spared in the parts to which the user is invited despite the CANCEL. Returns whether it has edited any. */
 bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, struct itip_object *stored);
+/* The same for the exclusions of a series that have ITIP_UNINVITED. It takes those that it spares out of the request. */
+bool itip_uninvited_spare(struct itip *itip, const struct itip_object *request, struct itip_object *stored);
 enum itip_outcome itip_reply_apply(struct itip *itip, const struct itip_message *message, struct itip_object *stored,
 				   const struct itip_receipt *receipt);
 

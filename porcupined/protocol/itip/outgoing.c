@@ -122,6 +122,20 @@ void itip_outgoing_add_reply(struct itip_outgoing *outgoing, const struct itip_p
 	content_set_parameter(&outgoing->content, attendee, "RSVP", NULL);
 }
 
+static void recipients_mark(struct itip_outgoing *outgoing)
+{
+	struct content *content = &outgoing->content;
+
+	CONTENT_EACH(line, outgoing->first, "ATTENDEE") {
+		const char *address = itip_address(content, line);
+
+		for (size_t i = 0; i < outgoing->n_attendees; i++)
+			if (itip_is_same(address, outgoing->attendees[i]))
+				content_set_parameter(content, line, ITIP_UNINVITED, "TRUE");
+	}
+	outgoing->has_uninvited = true;
+}
+
 void itip_outgoing_exclude(struct itip_outgoing *outgoing, const struct itip_part *part)
 {
 	const struct content_line *start;
@@ -136,8 +150,11 @@ void itip_outgoing_exclude(struct itip_outgoing *outgoing, const struct itip_par
 		return;
 	calendar_time_format(&like, part->id, value);
 	line = content_add(&outgoing->content, outgoing->first, "EXDATE", start->parameters, value);
-	if (!part->is_cancelled && !part->is_left)
-		content_set_parameter(&outgoing->content, line, ITIP_UNINVITED, "TRUE");
+	if (part->is_cancelled)
+		return;
+	content_set_parameter(&outgoing->content, line, ITIP_UNINVITED, "TRUE");
+	if (!outgoing->has_uninvited)
+		recipients_mark(outgoing);
 }
 
 void itip_outgoing_send(struct itip_outgoing *outgoing)

@@ -20,6 +20,7 @@ struct itip_outgoing {
 	struct content content;
 	struct content_line *calendar, *first; /* the first part */
 	enum itip_answer answer;               /* in the first part of a reply */
+	bool has_uninvited;                    /* the recipients have ITIP_UNINVITED */
 };
 
 /* Adds the part, or an instance of a master, to a request or a cancellation. */

@@ -122,6 +122,14 @@ struct content_line *itip_part_copy(struct itip *itip, struct content *content, 
 	return copy;
 }
 
+void itip_instance_split(struct itip *itip, const struct itip_object *object, int64_t id)
+{
+	const struct itip_part *base = itip_part_for(object, id);
+
+	if (base && base == object->master && !base->is_cancelled && itip_instance_exists(itip, base, id))
+		itip_part_copy(itip, &itip->content, object->calendar, base, id);
+}
+
 void itip_instance_include(struct itip *itip, const struct itip_object *object, int64_t id)
 {
 	struct calendar_time time;

@@ -154,37 +154,21 @@ static void override_rebuild(const struct receiving *receiving, const struct iti
 	CONTENT_EACH(attendee, line, "ATTENDEE")
 		if (itip_is_same(itip_address(&itip->content, attendee), receiving->self))
 			content_remove(attendee);
-	content_copy(&itip->content, line, own->line);
+	content_set_parameter(&itip->content, content_copy(&itip->content, line, own->line), ITIP_ADDED,
+			      itip_part_names(itip, master, receiving->self) ? NULL : "TRUE");
 }
 
 bool itip_override_is_later(const struct receiving *receiving, const struct itip_part *old)
 {
-	const struct itip_part *master = receiving->message->master;
+	const struct itip_part *master = receiving->message->master, *part;
 
-	return old && old->id != ITIP_MASTER && old->exchanged.stamp > master->written.stamp &&
-	       old->exchanged.sequence >= master->written.sequence;
-}
-
-/* The series of a group lacks the instances to which only its member is invited. */
-static void overrides_spare(const struct receiving *receiving)
-{
-	const struct itip_part *master = receiving->message->master;
-	struct content *content = &receiving->itip->content;
-	struct calendar_time time;
-
-	CONTENT_EACH(line, master->line, "EXDATE") {
-		struct itip_part *old;
-
-		if (!content_parameter(content, line, ITIP_UNINVITED) ||
-		    !calendar_time_read(content, line, NULL, &time))
-			continue;
-		content_set_parameter(content, line, ITIP_UNINVITED, NULL);
-		old = itip_part_find(receiving->stored, itip_time_id(&time, master->is_all_day));
-		if (!old || old->is_cancelled)
-			continue;
-		old->is_spared = true;
-		content_remove(line);
-	}
+	if (!old || old->id == ITIP_MASTER)
+		return false;
+	/* Some servers leave each part the stamp of its own last change. */
+	part = itip_part_find(receiving->message, old->id);
+	if (part && itip_revision_compare(part->written, old->exchanged) >= 0)
+		return false;
+	return old->exchanged.stamp > master->written.stamp && old->exchanged.sequence >= master->written.sequence;
 }
 
 static void series_replace(const struct receiving *receiving)
@@ -243,10 +227,11 @@ static enum itip_outcome part_compare(const struct receiving *receiving, const s
 static enum itip_outcome request_apply(struct receiving *receiving)
 {
 	enum itip_outcome outcome = ITIP_OUTCOME_OUTDATED;
+	bool is_edited;
 
 	self_add(receiving);
-	if (receiving->message->master)
-		overrides_spare(receiving);
+	is_edited = receiving->message->master &&
+		    itip_uninvited_spare(receiving->itip, receiving->message, receiving->stored);
 	if (!receiving->stored->n_parts) {
 		ITIP_EACH_PART(part, receiving->message)
 			part_prepare(receiving, part);
@@ -260,7 +245,7 @@ static enum itip_outcome request_apply(struct receiving *receiving)
 			series_replace(receiving);
 			return outcome;
 		}
-		if (itip_exclusions_apply(receiving))
+		if (itip_exclusions_apply(receiving) || is_edited)
 			outcome = ITIP_OUTCOME_UPDATED;
 		if (outcome == ITIP_OUTCOME_OUTDATED)
 			return outcome;

@@ -2,6 +2,8 @@
 /* The removal of an attendee also reaches a user who is still invited, in person or through a group. */
 #include "porcupined/protocol/itip/object.h"
 
+#define CHANGE_SECONDS 60 /* between the stamps of the messages that another server sends for one change */
+
 struct removing {
 	struct itip *itip;
 	struct itip_object *stored;
@@ -134,12 +136,9 @@ static void instances_spare(struct removing *removing, const struct itip_object 
 	struct itip_object *stored = removing->stored;
 	struct itip *itip = removing->itip;
 
-	ITIP_EACH_PART(removed, cancel) {
-		const struct itip_part *base = instance_find(removing, removed);
-
-		if (base && base == stored->master && itip_instance_exists(itip, base, removed->id))
-			itip_part_copy(itip, &itip->content, stored->calendar, base, removed->id);
-	}
+	ITIP_EACH_PART(removed, cancel)
+		if (instance_find(removing, removed))
+			itip_instance_split(itip, stored, removed->id);
 	itip_object_index(itip, stored);
 	ITIP_EACH_PART(removed, cancel) {
 		struct itip_part *base = instance_find(removing, removed);
@@ -159,6 +158,7 @@ bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, str
 		const struct itip_part *first = cancel->parts, *base = itip_part_for(stored, first->id);
 
 		removing.is_overtaken = base && first->written.sequence <= base->exchanged.sequence &&
+					first->written.stamp <= base->exchanged.stamp + CHANGE_SECONDS &&
 					itip_part_names_more(itip, first, base, stored->organizer);
 		/* Other servers may cancel with such a message for each attendee, and a group may refuse its own. */
 		if (!removing.is_overtaken && itip_object_self(itip, cancel))
@@ -168,5 +168,77 @@ bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, str
 		instances_spare(&removing, cancel);
 	else if (part_removes(&removing, cancel->master))
 		series_spare(&removing, cancel);
+	return removing.has_changed;
+}
+
+/* Returns the master with only the attendees that have ITIP_UNINVITED, and takes that parameter from the message. */
+static struct itip_part uninvited_take(struct itip *itip, const struct itip_part *master)
+{
+	struct itip_part removed = *master;
+
+	removed.attendees = itip_take(itip, master->n_attendees, sizeof(*master->attendees));
+	removed.n_attendees = 0;
+	ITIP_EACH_ATTENDEE(attendee, master) {
+		if (!removed.attendees || !content_parameter(&itip->content, attendee->line, ITIP_UNINVITED))
+			continue;
+		content_set_parameter(&itip->content, attendee->line, ITIP_UNINVITED, NULL);
+		removed.attendees[removed.n_attendees++] = *attendee;
+	}
+	return removed;
+}
+
+static bool part_loses_attendee(const struct removing *removing, const struct itip_part *part)
+{
+	if (!itip_part_charge(removing->itip, part))
+		return false;
+	ITIP_EACH_ATTENDEE(attendee, removing->removed)
+		if (itip_part_names(removing->itip, part, attendee->address))
+			return true;
+	return false;
+}
+
+/* Returns the part that describes the instance of an EXDATE with ITIP_UNINVITED, if the user keeps that instance. */
+static struct itip_part *excluded_find(struct removing *removing, const struct content_line *line, int64_t *id)
+{
+	struct content *content = &removing->itip->content;
+	struct calendar_time time;
+	struct itip_part *base;
+
+	if (!content_parameter(content, line, ITIP_UNINVITED) || !calendar_time_read(content, line, NULL, &time))
+		return NULL;
+	*id = itip_time_id(&time, removing->removed->is_all_day);
+	base = itip_part_for(removing->stored, *id);
+	if (!base || base->is_cancelled)
+		return NULL;
+	if (!base_is_current(removing->removed, base))
+		return base == removing->stored->master ? NULL : base;
+	/* A part that loses nobody may have come through a mailing list, whose members are unknown. */
+	return !part_loses_attendee(removing, base) || user_remains(removing, base) ? base : NULL;
+}
+
+bool itip_uninvited_spare(struct itip *itip, const struct itip_object *request, struct itip_object *stored)
+{
+	const struct itip_part removed = uninvited_take(itip, request->master);
+	struct removing removing = { .itip = itip, .stored = stored, .removed = &removed };
+	int64_t id;
+
+	if (!removed.n_attendees)
+		return false;
+	removing.self = itip_object_self(itip, stored);
+	CONTENT_EACH(line, removed.line, "EXDATE")
+		if (excluded_find(&removing, line, &id))
+			itip_instance_split(itip, stored, id);
+	itip_object_index(itip, stored);
+	CONTENT_EACH(line, removed.line, "EXDATE") {
+		struct itip_part *base = excluded_find(&removing, line, &id);
+
+		content_set_parameter(&itip->content, line, ITIP_UNINVITED, NULL);
+		if (!base || base == stored->master)
+			continue;
+		base->is_spared = true;
+		if (base_is_current(&removed, base))
+			part_spare(&removing, base);
+		content_remove(line);
+	}
 	return removing.has_changed;
 }

@@ -422,38 +422,104 @@ START_TEST(a_group_leaves_its_member_an_instance)
 	sends(put(ANN, CALENDAR(EVENT(DAILY "SUMMARY:New\n" GUEST("bob") GUEST("dan")) MOVED(""))), "REQUEST bob dan");
 	assert_lacks(copy(BOB), "Moved");
 	assert_has(copy(BOB), "EXDATE");
+	assert_lacks(copy(BOB), "UNINVITED");
 }
 END_TEST
 
-/* Cat is in both groups. The last change arrives first, and spares the instance that an earlier one takes. */
-START_TEST(an_overtaken_series_still_takes_an_instance)
+START_TEST(a_group_leaves_its_member_an_instance_of_the_master)
+{
+#define WITH_DAN EVENT(INSTANCE("03") ON("03") GUEST("cat") GUEST("dan"))
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("cat"))));
+	sends(extend(ANN, WITH_DAN), "REQUEST dan");
+	sends(put(ANN, CALENDAR(EVENT(DAILY GUEST("cat") GUEST("a-group")) WITH_DAN)), "REQUEST a-g");
+	assert_has(copy(CAT), "a-group");
+	assert_lacks(copy(CAT), "EXDATE");
+}
+END_TEST
+
+START_TEST(a_series_replaces_a_lost_cancellation)
+{
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob"))));
+	office.is_mail_held = true;
+	sends(extend(ANN, MOVED("")), "CANCEL bob");
+	office.is_mail_held = false;
+	sends(edit(ANN, "RRULE", "SUMMARY:New\nRRULE"), "REQUEST bob");
+	assert_has(copy(BOB), "EXDATE");
+	assert_lacks(copy(BOB), "RECURRENCE-ID");
+}
+END_TEST
+
+/* Dan stands for a mailing list that has Bob. */
+START_TEST(a_name_leaves_the_instance_of_a_mailing_list)
+{
+	office.is_mail_held = true;
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("dan")) MOVED(GUEST("dan"))));
+	receive(BOB, office.mails[0], (struct itip_receipt){ .sender = "ann@x.test", .is_known = true });
+	office.is_mail_held = false;
+	sends(edit(ANN, "RRULE", GUEST("bob") "RRULE"), "REQUEST bob");
+	assert_has(copy(BOB), "Moved");
+	assert_lacks(copy(BOB), "EXDATE");
+}
+END_TEST
+
+START_TEST(an_answered_instance_outlasts_the_group)
+{
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group"))));
+	extend(CAT, EVENT(INSTANCE("03") ON("03")
+				  GUEST("a-group") "ATTENDEE;X-OSNC-ADDED=TRUE;PARTSTAT=ACCEPTED:mailto:cat@x.test\n"));
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group") GUEST("cat"))));
+	sends(put(ANN, CALENDAR(EVENT(DAILY GUEST("cat")))), "CANCEL a-g");
+	assert_has(copy(CAT), "PARTSTAT=ACCEPTED");
+	assert_lacks(copy(CAT), "STATUS:CANCELLED");
+}
+END_TEST
+
+/* The last change arrives first, and spares the instance that an earlier one takes. */
+START_TEST(an_overtaken_cancellation_still_takes_an_instance)
 {
 #define TITLED(title, guests) EVENT(DAILY "SUMMARY:" title "\n" GUEST("a-group") guests)
-	static const char *const changes[][2] = {
-		{ CALENDAR(TITLED("B", "") MOVED("")), CALENDAR(TITLED("C", "") MOVED("")) },
-		{ CALENDAR(TITLED("B", GUEST("b-group")) MOVED("")),
-		  CALENDAR(TITLED("C", GUEST("b-group")) MOVED("")) },
-	};
 	const struct itip_receipt receipt = { .sender = "ann@x.test", .is_known = true };
+	const char *late;
 
+	put(ANN, CALENDAR(TITLED("A", GUEST("b-group")) MOVED(GUEST("b-group"))));
 	office.is_mail_held = true;
-	for (size_t i = 0; i < KEEL_COUNT(changes); i++) {
-		const char *late, *text;
+	sends(put(ANN, CALENDAR(TITLED("B", "") MOVED(""))), "REQUEST a-g, CANCEL b-g");
+	late = office.mails[1];
+	put(ANN, CALENDAR(TITLED("C", "") MOVED("")));
+	ck_assert_int_eq(receive(CAT, office.mails[0], receipt), ITIP_OUTCOME_UPDATED);
+	assert_has(copy(CAT), "Moved");
+	assert_lacks(copy(CAT), "STATUS:CANCELLED");
+	receive(CAT, late, receipt);
+	assert_has(copy(CAT), "Moved");
+	assert_has(strstr(copy(CAT), "Moved"), "STATUS:CANCELLED");
+}
+END_TEST
 
-		office.copies[ANN] = office.copies[CAT] = NULL;
-		put(ANN, CALENDAR(TITLED("A", GUEST("b-group")) MOVED(GUEST("b-group"))));
-		receive(CAT, office.mails[1], receipt);
-		put(ANN, changes[i][0]);
-		late = office.mails[office.n_mails - 1];
-		put(ANN, changes[i][1]);
-		ck_assert_int_eq(receive(CAT, office.mails[0], receipt), ITIP_OUTCOME_UPDATED);
-		assert_has(copy(CAT), "Moved");
-		assert_lacks(copy(CAT), "STATUS:CANCELLED");
-		receive(CAT, late, receipt);
-		text = copy(CAT);
-		assert_has(text, "STATUS:CANCELLED");
-		ck_assert(strstr(text, "STATUS:CANCELLED") > strstr(text, "Moved"));
-	}
+START_TEST(an_overtaken_series_leaves_a_later_instance)
+{
+	const char *late;
+
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob")) MOVED("")));
+	office.is_mail_held = true;
+	sends(edit(ANN, "RRULE", "SUMMARY:New\nRRULE"), "REQUEST bob");
+	late = office.mails[0];
+	office.is_mail_held = false;
+	sends(edit(ANN, "SUMMARY:Moved", GUEST("bob") "SUMMARY:Moved"), "REQUEST bob");
+	ck_assert_int_eq(receive(BOB, late, (struct itip_receipt){ .sender = "ann@x.test" }), ITIP_OUTCOME_UPDATED);
+	assert_has(copy(BOB), "Moved");
+	assert_lacks(copy(BOB), "EXDATE");
+	assert_lacks(copy(BOB), "X-OSNC-ADDED");
+}
+END_TEST
+
+/* The groups get different messages, of which the second does not replace the series. */
+START_TEST(two_series_of_one_change_take_an_instance)
+{
+#define ONLY_A EVENT(INSTANCE("05") ON("06") GUEST("a-group"))
+	put(ANN, CALENDAR(TITLED("A", GUEST("b-group")) MOVED(GUEST("a-group") GUEST("b-group")) ONLY_A));
+	sends(put(ANN, CALENDAR(TITLED("B", GUEST("b-group")) MOVED("") ONLY_A)), "REQUEST a-g, REQUEST b-g");
+	assert_has(copy(CAT), "Moved");
+	assert_has(strstr(copy(CAT), "Moved"), "STATUS:CANCELLED");
 }
 END_TEST
 
@@ -486,7 +552,13 @@ int main(void)
 				       a_member_stays_one_whatever_the_client_drops,
 				       a_group_replaces_its_member,
 				       a_group_leaves_its_member_an_instance,
-				       an_overtaken_series_still_takes_an_instance };
+				       a_group_leaves_its_member_an_instance_of_the_master,
+				       a_series_replaces_a_lost_cancellation,
+				       a_name_leaves_the_instance_of_a_mailing_list,
+				       an_answered_instance_outlasts_the_group,
+				       an_overtaken_cancellation_still_takes_an_instance,
+				       an_overtaken_series_leaves_a_later_instance,
+				       two_series_of_one_change_take_an_instance };
 
 	return office_run("itip_change", tests, KEEL_COUNT(tests));
 }

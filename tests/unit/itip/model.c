@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * After any edits of a series, each attendee's calendar shows exactly the instances to which the attendee is invited,
- * and each answer reaches the organizer's copy.
+ * by name or through a group. Each answer of a named attendee reaches the organizer's copy.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +13,7 @@
 #define FIRST_DAY 1898553600 /* 2030-03-01T00:00:00Z */
 #define ROUNDS 30
 #define STEPS 25
+#define GROUPS (3u << PEOPLE) /* among the guests */
 
 struct part {
 	bool is_override, is_excluded, is_cancelled;
@@ -20,7 +21,7 @@ struct part {
 };
 
 static struct part plan[1 + DAYS]; /* the master, and the days */
-static const char *const names[] = { "ann", "bob", "cat", "dan" };
+static const char *const names[] = { "ann", "bob", "cat", "dan", "a-group", "b-group" };
 static unsigned short seed[3];
 
 static unsigned pick(unsigned n)
@@ -48,7 +49,7 @@ static void plan_edit(void)
 	else if (what == 2 && !pick(2))
 		part->is_cancelled = !part->is_cancelled;
 	else
-		part->guests ^= 1u << (BOB + pick(3));
+		part->guests ^= 1u << (BOB + pick(KEEL_COUNT(names) - BOB));
 }
 
 static void plan_write(struct keel_buffer *out)
@@ -68,7 +69,7 @@ static void plan_write(struct keel_buffer *out)
 		for (unsigned other = 1; !day && other <= DAYS; other++)
 			if (plan[other].is_excluded)
 				keel_buffer_printf(out, "EXDATE:2030030%uT100000Z\n", other);
-		for (enum person guest = BOB; guest < PEOPLE; guest++)
+		for (unsigned guest = BOB; guest < KEEL_COUNT(names); guest++)
 			if (plan[day].guests & 1u << guest)
 				keel_buffer_printf(out, GUEST("%s"), names[guest]);
 		keel_buffer_puts(out, "END:VEVENT\n");
@@ -76,12 +77,18 @@ static void plan_write(struct keel_buffer *out)
 	keel_buffer_puts(out, "END:VCALENDAR\n");
 }
 
+static const struct part *part_planned(unsigned day)
+{
+	return plan[day].is_override ? &plan[day] : plan;
+}
+
 /* Both return the hour and the title as one number, or 0 for no instance. */
 static int64_t instance_planned(enum person guest, unsigned day)
 {
-	const struct part *part = plan[day].is_override ? &plan[day] : plan;
+	const struct part *part = part_planned(day);
+	const unsigned ways = 1u << guest | (guest == CAT ? GROUPS : 0);
 
-	if (plan[day].is_excluded || plan->is_cancelled || part->is_cancelled || !(part->guests & 1u << guest))
+	if (plan[day].is_excluded || plan->is_cancelled || part->is_cancelled || !(part->guests & ways))
 		return 0;
 	return part->hour * 1000 + part->title;
 }
@@ -166,7 +173,7 @@ static void step_take(void)
 		const char old = answer_shown(guest, guest, day);
 
 		log = answer_give(guest, day);
-		if (old != answer_shown(guest, guest, day) &&
+		if (part_planned(day)->guests & 1u << guest && old != answer_shown(guest, guest, day) &&
 		    answer_shown(ANN, guest, day) != answer_shown(guest, guest, day))
 			ck_abort_msg("the organizer lacks an answer: %s%s", copy(ANN), copy(guest));
 	}

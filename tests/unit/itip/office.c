@@ -89,9 +89,11 @@ static const char *mails_send(struct itip *itip)
 		method = strstr(office.objects[i], "METHOD:") + strlen("METHOD:");
 		log = text_make("%s%s%.*s", log, i ? ", " : "", (int)strcspn(method, "\n"), method);
 		for (const char *to = all; to < all + mail->recipients.len; to += strlen(to) + 1) {
+			const int person = strstr(to, "-group@") ? CAT : *to - 'a';
+
 			log = text_make("%s %.3s", log, to);
-			if (!office.is_mail_held && *to >= 'a' && *to < 'a' + PEOPLE)
-				receive((enum person)(*to - 'a'), office.mails[i],
+			if (!office.is_mail_held && person >= 0 && person < PEOPLE)
+				receive((enum person)person, office.mails[i],
 					(struct itip_receipt){ .sender = mail->sender, .is_known = true });
 		}
 	}

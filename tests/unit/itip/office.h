@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* People at x.test, each with one copy of the event, whose mail arrives at once. */
+/* People at x.test, each with one copy of the event, whose mail arrives at once. Cat is in each "*-group". */
 #ifndef TESTS_UNIT_ITIP_OFFICE_H
 #define TESTS_UNIT_ITIP_OFFICE_H
 

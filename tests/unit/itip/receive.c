@@ -221,6 +221,25 @@ START_TEST(another_server_expands_a_group)
 }
 END_TEST
 
+START_TEST(another_server_cancels_later_with_the_same_sequence)
+{
+	gives(CAT, "REQUEST", EVENT(DAILY REVISION(2, "02") GUEST("a-group")), FROM("ann"), ADDED);
+	gives(CAT, "CANCEL", REMOVAL(2, DAILY "STATUS:CANCELLED\n", "cat"), FROM("ann"), CANCELLED);
+}
+END_TEST
+
+/* As Nextcloud does. */
+START_TEST(a_cancellation_repeats_the_revision_of_each_part)
+{
+#define SERIES EVENT(DAILY REVISION(1, "02") GUEST("bob"))
+#define LATER EVENT(INSTANCE("03") ON("04") REVISION(2, "03") GUEST("bob"))
+	gives(BOB, "REQUEST", SERIES LATER, FROM("ann"), ADDED);
+	gives(BOB, "CANCEL", SERIES LATER, FROM("ann"), CANCELLED);
+	assert_has(strstr(copy(BOB), "RECURRENCE-ID"), "STATUS:CANCELLED");
+	gives(BOB, "REQUEST", LATER, FROM("ann"), OUTDATED);
+}
+END_TEST
+
 START_TEST(a_second_cancellation_outranks_a_late_request)
 {
 	gives(BOB, "REQUEST", FIRST, FROM("ann"), ADDED);
@@ -317,6 +336,8 @@ int main(void)
 				       another_server_replaces_a_member_by_a_group,
 				       the_guest_of_an_instance_gets_the_cancellation_of_the_series,
 				       another_server_expands_a_group,
+				       another_server_cancels_later_with_the_same_sequence,
+				       a_cancellation_repeats_the_revision_of_each_part,
 				       a_second_cancellation_outranks_a_late_request,
 				       an_override_lists_only_groups,
 				       removal_from_a_series_judges_each_override,
