@@ -462,6 +462,33 @@ START_TEST(a_name_leaves_the_instance_of_a_mailing_list)
 }
 END_TEST
 
+START_TEST(a_member_answers_by_the_alias_that_is_invited)
+{
+#define ALIAS "ATTENDEE:mailto:cat@alias.test\n"
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group")) MOVED(GUEST("a-group"))));
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group") ALIAS) MOVED(GUEST("a-group"))));
+	assert_lacks(copy(CAT), "mailto:cat@x.test");
+	sends(edit(CAT, ALIAS, "ATTENDEE;PARTSTAT=ACCEPTED:mailto:cat@alias.test\n"), "REPLY ann");
+	assert_has(copy(ANN), "ACCEPTED");
+
+	sends(edit(ANN, "SUMMARY:Moved", "SUMMARY:Later"), "REQUEST a-g");
+	assert_lacks(copy(CAT), "mailto:cat@x.test");
+}
+END_TEST
+
+START_TEST(a_member_who_is_named_in_an_instance_can_answer_the_series)
+{
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group")) MOVED(GUEST("a-group") GUEST("cat"))));
+	sends(edit(CAT, "ADDED=TRUE;PARTSTAT=NEEDS-ACTION", "ADDED=TRUE;PARTSTAT=ACCEPTED"), "REPLY ann");
+
+	office.copies[CAT] = NULL;
+	receive(CAT, mail_make("REQUEST", EVENT(DAILY GUEST("bob")) MOVED(GUEST("cat"))),
+		(struct itip_receipt){ .sender = "ann@x.test", .is_known = true });
+	assert_has(copy(CAT), "Moved");
+	assert_lacks(copy(CAT), "X-OSNC-ADDED");
+}
+END_TEST
+
 START_TEST(an_answered_instance_outlasts_the_group)
 {
 	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group"))));
@@ -555,6 +582,8 @@ int main(void)
 				       a_group_leaves_its_member_an_instance_of_the_master,
 				       a_series_replaces_a_lost_cancellation,
 				       a_name_leaves_the_instance_of_a_mailing_list,
+				       a_member_answers_by_the_alias_that_is_invited,
+				       a_member_who_is_named_in_an_instance_can_answer_the_series,
 				       an_answered_instance_outlasts_the_group,
 				       an_overtaken_cancellation_still_takes_an_instance,
 				       an_overtaken_series_leaves_a_later_instance,
