@@ -281,17 +281,16 @@ const char *itip_object_self(struct itip *itip, const struct itip_object *object
 
 		if (own)
 			return own->address;
-	}
-	/* Each question can be a look-up on another node. */
-	ITIP_EACH_PART(part, object)
 		ITIP_EACH_ATTENDEE(attendee, part) {
 			if (part != object->parts && itip_attendee_find(object->parts, attendee->address))
 				continue;
+			/* Each question can be a look-up on another node. */
 			if (asked++ > CALENDAR_ATTENDEES_MAX)
-				return NULL;
+				break;
 			if (itip_owns(itip, attendee->address))
 				return attendee->address;
 		}
+	}
 	return NULL;
 }
 

@@ -120,7 +120,7 @@ void itip_object_read(struct itip *itip, struct message_text text, struct itip_o
 void itip_object_index(struct itip *itip, struct itip_object *object);
 /* Whether it is absent, or an event whose last instance has ended. */
 bool itip_object_is_over(struct itip *itip, const struct itip_object *object);
-/* The user's address among the attendees, or NULL. */
+/* The user's address in the first part that has one, or NULL. */
 const char *itip_object_self(struct itip *itip, const struct itip_object *object);
 int64_t itip_time_id(const struct calendar_time *time, bool is_all_day);
 bool itip_object_excludes(const struct itip_object *object, int64_t id);

@@ -53,48 +53,20 @@ static void zones_adopt(const struct receiving *receiving)
 	}
 }
 
-/* The parts that came through a group take the address by which the organizer now names the user. */
-static void self_rename(const struct receiving *receiving, const char *uri)
-{
-	struct content *content = &receiving->itip->content;
-	bool is_edited = false;
-
-	ITIP_EACH_PART(part, receiving->stored) {
-		if (itip_attendee_find(part, receiving->self))
-			continue;
-		ITIP_EACH_ATTENDEE(attendee, part) {
-			if (!content_parameter(content, attendee->line, ITIP_ADDED))
-				continue;
-			content_set_value(content, attendee->line, uri);
-			is_edited = true;
-			break;
-		}
-	}
-	if (is_edited)
-		itip_object_index(receiving->itip, receiving->stored);
-}
-
-/*
- * A copy has one address for the user, also if the organizer uses an alias.
- * An invitation to a group's address does not list the user, whose devices need that line to answer.
- */
+/* An invitation to a group's address does not list the user, whose devices need that line to answer. */
 static void self_add(struct receiving *receiving)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer uri = {};
 	struct itip *itip = receiving->itip;
-	const char *named = itip_object_self(itip, receiving->message);
 
-	receiving->self = named ?: itip_object_self(itip, receiving->stored) ?: itip->address;
-	keel_buffer_printf(&uri, "mailto:%s", receiving->self);
-	if (named)
-		self_rename(receiving, itip_keep(itip, &uri));
-	/* Another server may include parts to which the user is not invited. */
-	if (named && !itip_message_is_ours(receiving->message))
+	receiving->self = itip_object_self(itip, receiving->message);
+	if (receiving->self)
 		return;
+	receiving->self = itip->address;
+	keel_buffer_printf(&uri, "mailto:%s", itip->address);
 	ITIP_EACH_PART(part, receiving->message)
-		if (!itip_attendee_find(part, receiving->self))
-			content_add(&itip->content, part->line, "ATTENDEE",
-				    ";" ITIP_ADDED "=TRUE;PARTSTAT=NEEDS-ACTION;RSVP=TRUE", itip_keep(itip, &uri));
+		content_add(&itip->content, part->line, "ATTENDEE",
+			    ";" ITIP_ADDED "=TRUE;PARTSTAT=NEEDS-ACTION;RSVP=TRUE", itip_keep(itip, &uri));
 	itip_object_index(itip, receiving->message);
 }
 

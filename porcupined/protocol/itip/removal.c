@@ -50,6 +50,9 @@ static bool group_remains(struct removing *removing, const struct itip_part *par
 		if (itip_attendee_find(removing->removed, attendee->address) ||
 		    itip_attendee_find(removing->groupless, attendee->address))
 			continue;
+		/* The user's own line may have an alias or a former name, which leads to the user like a group. */
+		if (!itip_part_names(itip, part, attendee->address))
+			continue;
 		ret = itip->is_member(itip->arg, attendee->address);
 		if (ret < 0)
 			itip_fail(itip, ret);

@@ -467,25 +467,18 @@ START_TEST(a_member_answers_by_the_alias_that_is_invited)
 #define ALIAS "ATTENDEE:mailto:cat@alias.test\n"
 	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group")) MOVED(GUEST("a-group"))));
 	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group") ALIAS) MOVED(GUEST("a-group"))));
-	assert_lacks(copy(CAT), "mailto:cat@x.test");
 	sends(edit(CAT, ALIAS, "ATTENDEE;PARTSTAT=ACCEPTED:mailto:cat@alias.test\n"), "REPLY ann");
 	assert_has(copy(ANN), "ACCEPTED");
-
-	sends(edit(ANN, "SUMMARY:Moved", "SUMMARY:Later"), "REQUEST a-g");
-	assert_lacks(copy(CAT), "mailto:cat@x.test");
 }
 END_TEST
 
-START_TEST(a_member_who_is_named_in_an_instance_can_answer_the_series)
+START_TEST(a_removed_alias_does_not_count_as_a_group)
 {
-	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group")) MOVED(GUEST("a-group") GUEST("cat"))));
-	sends(edit(CAT, "ADDED=TRUE;PARTSTAT=NEEDS-ACTION", "ADDED=TRUE;PARTSTAT=ACCEPTED"), "REPLY ann");
-
-	office.copies[CAT] = NULL;
-	receive(CAT, mail_make("REQUEST", EVENT(DAILY GUEST("bob")) MOVED(GUEST("cat"))),
-		(struct itip_receipt){ .sender = "ann@x.test", .is_known = true });
-	assert_has(copy(CAT), "Moved");
-	assert_lacks(copy(CAT), "X-OSNC-ADDED");
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group") ALIAS)));
+	sends(put(ANN, CALENDAR(EVENT(DAILY GUEST("a-group")))), "CANCEL cat");
+	assert_lacks(copy(CAT), "STATUS:CANCELLED");
+	sends(put(ANN, CALENDAR(EVENT(DAILY))), "CANCEL a-g");
+	assert_has(copy(CAT), "STATUS:CANCELLED");
 }
 END_TEST
 
@@ -583,7 +576,7 @@ int main(void)
 				       a_series_replaces_a_lost_cancellation,
 				       a_name_leaves_the_instance_of_a_mailing_list,
 				       a_member_answers_by_the_alias_that_is_invited,
-				       a_member_who_is_named_in_an_instance_can_answer_the_series,
+				       a_removed_alias_does_not_count_as_a_group,
 				       an_answered_instance_outlasts_the_group,
 				       an_overtaken_cancellation_still_takes_an_instance,
 				       an_overtaken_series_leaves_a_later_instance,

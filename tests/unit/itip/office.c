@@ -51,7 +51,7 @@ static int address_is_owned(void *own, const char *address)
 
 static int group_has_person(void *own, const char *address)
 {
-	return !!strstr(address, "-group@") && own == addresses[CAT];
+	return (strstr(address, "-group@") && own == addresses[CAT]) || address_is_owned(own, address);
 }
 
 static void decision_init(struct itip *itip, enum person person)
