@@ -29,6 +29,9 @@ static void member_slow_tick(struct member *member)
 	const uint64_t directory_count = member->directory_count;
 
 	member_groups_check(member);
+	for (unsigned i = 0; i < member->replicas.count; i++)
+		if (member->replicas.groups[i]->shard)
+			shard_trim(member->replicas.groups[i]->shard);
 	member->slow_time = member->now - member->now % SLOW_TICK_MS + SLOW_TICK_MS;
 	member->peers.spread_index[0] = member->peers.spread_index[1];
 	member->peers.spread_index[1] = member->map.index;

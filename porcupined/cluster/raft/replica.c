@@ -320,6 +320,11 @@ static int timeout_run(struct replica *replica)
 	return replica_step(replica, &event, NULL);
 }
 
+void replica_trim(struct replica *replica)
+{
+	keel_buffer_free(&replica->scratch);
+}
+
 int replica_poll(struct replica *replica, uint64_t now)
 {
 	/* Durable entries are reported first: a follower with unreported ones lets its election timer pass. */

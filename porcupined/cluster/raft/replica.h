@@ -117,6 +117,8 @@ void replica_status(struct replica *replica, struct replica_status *status);
 int replica_poll(struct replica *replica, uint64_t now);
 /* Any other call may change the deadline. UINT64_MAX for a stopped replica. */
 uint64_t replica_deadline(const struct replica *replica);
+/* Frees memory that is kept only for reuse. Not from a callback. */
+void replica_trim(struct replica *replica);
 /* Returns -EBADMSG, and changes nothing, for a message that is invalid or meant for another replica. */
 int replica_receive(struct replica *replica, const struct replica_message *message, uint64_t now);
 /*

@@ -49,3 +49,17 @@ void shard_stream_consume(struct shard_stream *stream, size_t len)
 	if (!stream->buffer.len && stream->buffer.cap > STREAM_KEPT)
 		keel_buffer_free(&stream->buffer);
 }
+
+static void stream_trim(struct shard_stream *stream)
+{
+	if (!stream->buffer.len && !stream->buffer.failed)
+		keel_buffer_free(&stream->buffer);
+}
+
+void shard_trim(struct shard *shard)
+{
+	stream_trim(&shard->proposer.stream);
+	for (unsigned i = 0; i < REPLICA_MEMBERS_MAX; i++)
+		stream_trim(&shard->intake.inboxes[i].stream);
+	replica_trim(shard->replica);
+}

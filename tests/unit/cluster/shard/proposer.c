@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* A shard's large requests: their deadlines, and the work that they cause in one poll. */
+/* A shard's large requests: their deadlines, the work that they cause in one poll, and the memory that they leave. */
 #include <errno.h>
 
-#include "porcupined/cluster/shard/shard.h"
+#include "porcupined/cluster/raft/driver.h"
+#include "porcupined/cluster/shard/state.h"
 #include "tests/sim/disk.h"
 #include "tests/unit/keel/suite.h"
 
@@ -70,40 +71,83 @@ static void request_abandoned(void *context, struct shard_request *request, int 
 	ended++;
 }
 
+enum { TEXT_SIZE = 12 << 20 };
+
+static uint8_t text[TEXT_SIZE];
+static struct sim_disk leader_disk;
+
+static struct shard *leader_start(void)
+{
+	static const struct shard_ops ops = { .apply = command_apply, .end = request_abandoned };
+	struct shard_options options = { .group = GROUP, .ops = &ops, .heartbeat_ms = 50, .election_ms = 300 };
+	const struct journal_options journal = { .disk = &leader_disk.disk, .create_id = 1, .segment_bytes = 1 << 20 };
+	char error[JOURNAL_ERROR_SIZE + REPLICA_ERROR_SIZE];
+	struct shard *shard;
+
+	for (size_t i = 0; i < TEXT_SIZE; i++)
+		text[i] = i % 251;
+	sim_disk_init(&leader_disk, 1);
+	ck_assert(!journal_open(&options.journal, &journal, error));
+	ck_assert(!shard_create(options.journal, GROUP, MEMBER, true) && !journal_commit(options.journal));
+	ck_assert(!shard_start(&shard, &options, 0, error));
+	return shard;
+}
+
+static void leader_poll(struct shard *shard)
+{
+	static uint64_t now;
+
+	ck_assert(!journal_commit(shard->options.journal) && !shard_poll(shard, now += 10));
+}
+
+static void leader_stop(struct shard *shard)
+{
+	struct journal *journal = shard->options.journal;
+
+	shard_stop(shard);
+	journal_close(journal);
+	sim_disk_erase(&leader_disk);
+}
+
 /* With _i, its caller gives it up half-way, and the next command must still be applied. */
 START_TEST(a_large_command_is_copied_in_slices)
 {
-	enum { LARGE = 12 << 20, SMALL = 10, SLICE_MAX = 3 << 20 };
-	static const struct shard_ops ops = { .apply = command_apply, .end = request_abandoned };
-	struct shard_options options = { .group = GROUP, .ops = &ops, .heartbeat_ms = 50, .election_ms = 300 };
-	static uint8_t text[LARGE];
-	struct shard_request large = { text, LARGE, 100000 }, small = { text, SMALL, 100000 };
-	char error[JOURNAL_ERROR_SIZE + REPLICA_ERROR_SIZE];
-	struct sim_disk disk;
-	const struct journal_options journal = { .disk = &disk.disk, .create_id = 1, .segment_bytes = 1 << 20 };
-	struct shard *shard;
-	uint64_t now = 0;
+	enum { SMALL = 10, SLICE_MAX = 3 << 20 };
+	struct shard_request large = { text, TEXT_SIZE, 100000 }, small = { text, SMALL, 100000 };
+	struct shard *shard = leader_start();
 
-	for (size_t i = 0; i < LARGE; i++)
-		text[i] = i % 251;
-	sim_disk_init(&disk, 1);
-	ck_assert(!journal_open(&options.journal, &journal, error));
-	ck_assert(!shard_create(options.journal, GROUP, MEMBER, true) && !journal_commit(options.journal));
-	ck_assert(!shard_start(&shard, &options, now, error));
 	shard_submit(shard, &large);
 	while (!shard_collected(shard))
-		ck_assert(!journal_commit(options.journal) && !shard_poll(shard, now += 10));
+		leader_poll(shard);
 	ck_assert_uint_le(shard_collected(shard), SLICE_MAX);
 	ck_assert_uint_eq(shard_deadline(shard), 0);
 	if (_i)
 		shard_abandon(shard);
 	shard_submit(shard, &small);
-	while (applied_bytes < LARGE + SMALL)
-		ck_assert(!journal_commit(options.journal) && !shard_poll(shard, now += 10));
+	while (applied_bytes < TEXT_SIZE + SMALL)
+		leader_poll(shard);
 	ck_assert_uint_eq(ended, _i);
-	shard_stop(shard);
-	journal_close(options.journal);
-	sim_disk_erase(&disk);
+	leader_stop(shard);
+}
+END_TEST
+
+START_TEST(a_trim_frees_only_empty_buffers)
+{
+	struct shard_request request = { text, TEXT_SIZE, 100000 };
+	struct shard *shard = leader_start();
+	size_t kept;
+
+	shard_submit(shard, &request);
+	for (unsigned polls = 0; applied_bytes < request.len; polls++) {
+		ck_assert_uint_lt(polls, 1000);
+		leader_poll(shard);
+		shard_trim(shard);
+	}
+	kept = shard->proposer.stream.buffer.cap + shard->replica->scratch.cap;
+	for (size_t i = 0; i < REPLICA_MEMBERS_MAX; i++)
+		kept += shard->intake.inboxes[i].stream.buffer.cap;
+	ck_assert_uint_eq(kept, 0);
+	leader_stop(shard);
 }
 END_TEST
 
@@ -113,5 +157,6 @@ int main(void)
 
 	tcase_add_test(tc, a_large_command_gets_more_time);
 	tcase_add_loop_test(tc, a_large_command_is_copied_in_slices, 0, 2);
+	tcase_add_test(tc, a_trim_frees_only_empty_buffers);
 	return suite_run("shard_proposer", tc);
 }
