@@ -19,6 +19,7 @@ from soak_site import ROUTER_DAEMONS
 FAULT_SECONDS, CALM_SECONDS = (3, 25), (15, 45)
 DAMAGE_KINDS = [kind for kind in damage.KINDS if kind != "eio"]  # that one needs a preloaded library
 REPAIR_SECONDS = 300
+REOPENED = plan.NODES[1:]  # a repair frees the memory of all replicas, and would hide their leaks on node1 too
 
 choices = random.Random()  # within a fault
 
@@ -113,7 +114,7 @@ def damaged_at_rest(site, name):
 	repair_await(site, node)
 
 
-NODE_FAULTS = ((killed, KILLED), (front_killed, FRONTS_KILLED), (damaged_in_use, plan.NODES), (paused, plan.NODES),
+NODE_FAULTS = ((killed, KILLED), (front_killed, FRONTS_KILLED), (damaged_in_use, REOPENED), (paused, plan.NODES),
 	       (isolated, plan.NODES), (front_killed, FRONTS_KILLED), (damaged_at_rest, KILLED))
 RESTARTS = (*((killed_on_router, name) for name in ROUTER_DAEMONS), (killed, "broker"))
 
