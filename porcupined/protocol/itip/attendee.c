@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "porcupined/protocol/itip/outgoing.h"
+#include "tools/lib/keel/sort.h"
 
 #define SINGLE_INSTANCES_MAX 10u /* with more, all go into one message */
 
@@ -11,34 +12,35 @@ struct pending_reply {
 	const struct itip_part *part;
 	int64_t id;
 	enum itip_answer answer;
+	size_t number;
 };
 
 struct replying {
 	struct itip *itip;
-	const char *self;
 	int64_t stamp;
 	struct keel_buffer replies; /* struct pending_reply */
 };
 
-static bool replying_init(struct replying *replying, struct itip *itip, const struct itip_object *before,
-			  const struct itip_object *after)
+static bool replying_init(struct replying *replying, struct itip *itip, struct itip_object *before,
+			  struct itip_object *after)
 {
+	const bool was_listed = itip_object_identify(itip, before), is_listed = itip_object_identify(itip, after);
 	int64_t last = 0;
 
-	*replying = (struct replying){ .itip = itip, .self = itip_object_self(itip, after->n_parts ? after : before) };
+	*replying = (struct replying){ .itip = itip };
 	ITIP_EACH_PART(old, before)
-		last = MAX(last, itip_attendee_stamp(itip, itip_attendee_find(old, replying->self)));
+		last = MAX(last, itip_attendee_stamp(itip, old->self));
 	replying->stamp = itip_stamp_next(itip, last);
 	/* A client that moves the event may just have deleted it elsewhere, and so have declined. */
 	if (!before->n_parts)
 		replying->stamp++;
-	return replying->self != NULL;
+	return after->n_parts ? is_listed : was_listed;
 }
 
 static void reply_add(struct replying *replying, const struct itip_part *part, int64_t id, enum itip_answer answer)
 {
-	const struct pending_reply reply = { .part = part, .id = id, .answer = answer };
-	struct itip_attendee *own = itip_attendee_find(part, replying->self);
+	const struct pending_reply reply = { .part = part, .id = id, .answer = answer, .number = replying->replies.len };
+	struct itip_attendee *own = part->self;
 	struct itip *itip = replying->itip;
 
 	if (!own || part->is_cancelled || !itip_part_charge(itip, part))
@@ -50,23 +52,45 @@ static void reply_add(struct replying *replying, const struct itip_part *part, i
 }
 
 /* Outlook reads only the first of several instances, unless they follow their master. */
-static void replies_send(struct replying *replying, const struct itip_object *object)
+static void address_replies_send(const struct replying *replying, const struct itip_object *object,
+				 const struct pending_reply *replies, size_t n)
 {
-	const struct pending_reply *replies = (const struct pending_reply *)replying->replies.data;
-	const size_t n = replying->replies.len / sizeof(*replies);
-	const size_t step = n > SINGLE_INSTANCES_MAX || (n && replies->id == ITIP_MASTER) ? n : 1;
+	const size_t step = n > SINGLE_INSTANCES_MAX || replies->id == ITIP_MASTER ? n : 1;
 
 	for (size_t first = 0; first < n; first += step) {
 		struct itip_outgoing outgoing = { .itip = replying->itip,
 						  .object = object,
 						  .method = ITIP_REPLY,
 						  .stamp = replying->stamp,
-						  .attendees = &replying->self,
+						  .attendees = &replies->part->self->address,
 						  .n_attendees = 1 };
 
 		for (size_t i = first; i < first + step; i++)
 			itip_outgoing_add_reply(&outgoing, replies[i].part, replies[i].id, replies[i].answer);
 		itip_outgoing_send(&outgoing);
+	}
+}
+
+static int reply_compare(const void *a, const void *b)
+{
+	const struct pending_reply *x = a, *y = b;
+
+	return strcasecmp(x->part->self->address, y->part->self->address)
+		       ?: (x->number > y->number) - (x->number < y->number);
+}
+
+/* A message speaks for one address. */
+static void replies_send(struct replying *replying, const struct itip_object *object)
+{
+	struct pending_reply *replies = (struct pending_reply *)replying->replies.data;
+	const size_t n = replying->replies.len / sizeof(*replies);
+
+	keel_sort(replies, n, sizeof(*replies), reply_compare);
+	for (size_t first = 0, end = 1; first < n; end++) {
+		if (end < n && itip_is_same(replies[end].part->self->address, replies[first].part->self->address))
+			continue;
+		address_replies_send(replying, object, replies + first, end - first);
+		first = end;
 	}
 	keel_buffer_free(&replying->replies);
 }
@@ -84,9 +108,9 @@ static bool value_differs(const struct itip_part *part, const struct itip_part *
 
 static void state_keep(struct replying *replying, struct itip_part *part, const struct itip_part *base)
 {
-	struct itip_attendee *own = itip_attendee_find(part, replying->self);
-	const struct itip_attendee *old = itip_attendee_find(base, replying->self);
 	struct itip *itip = replying->itip;
+	struct itip_attendee *own = part->self;
+	const struct itip_attendee *old = itip_self_before(itip, part, base);
 
 	if (content_find(base->line, ITIP_RETITLED) || value_differs(part, base, "SUMMARY") ||
 	    value_differs(part, base, "LOCATION"))
@@ -111,8 +135,7 @@ static void state_keep(struct replying *replying, struct itip_part *part, const 
 static bool part_needs_reply(const struct replying *replying, const struct itip_part *part,
 			     const struct itip_part *base)
 {
-	const struct itip_attendee *own = itip_attendee_find(part, replying->self);
-	const struct itip_attendee *old = itip_attendee_find(base, replying->self);
+	const struct itip_attendee *own = part->self, *old = itip_self_before(replying->itip, part, base);
 
 	if (!own || !own->answer)
 		return false;
@@ -124,9 +147,7 @@ static bool part_needs_reply(const struct replying *replying, const struct itip_
 
 static void instance_decline(struct replying *replying, const struct itip_part *part, int64_t id)
 {
-	const struct itip_attendee *own = itip_attendee_find(part, replying->self);
-
-	if (own && own->answer != ITIP_DECLINED)
+	if (part->self && part->self->answer != ITIP_DECLINED)
 		reply_add(replying, part, id, ITIP_DECLINED);
 }
 
@@ -136,8 +157,7 @@ static void instances_compare(struct replying *replying, const struct itip_objec
 {
 	ITIP_EACH_PART(old, before) {
 		const struct itip_part *part = itip_part_for(after, old->id);
-		const struct itip_attendee *was = itip_attendee_find(old, replying->self);
-		const struct itip_attendee *is = itip_attendee_find(part, replying->self);
+		const struct itip_attendee *was = old->self, *is = part ? part->self : NULL;
 
 		if (old->is_cancelled || (before->master && !after->master && after->n_parts))
 			continue;
@@ -167,19 +187,19 @@ void itip_attendee_change(struct itip *itip, struct itip_object *before, struct 
 	ITIP_EACH_PART(part, after) {
 		struct content_line *organizer = content_find(part->line, "ORGANIZER");
 		const char *forced = content_parameter(&itip->content, organizer, "SCHEDULE-FORCE-SEND");
-		const struct itip_attendee *own = itip_attendee_find(part, replying.self);
 		const struct itip_part *base = itip_part_base(itip, before, part->id);
 
 		if (base && base->exchanged.stamp && change->basis == ITIP_BASIS_UNKNOWN &&
 		    part->written.sequence < base->exchanged.sequence)
 			itip_fail(itip, -ESTALE);
+		itip_self_follow_answer(itip, after, part, base);
 		if (base)
 			state_keep(&replying, part, base);
 		content_set_parameter(&itip->content, organizer, "SCHEDULE-FORCE-SEND", NULL);
 		part->is_due = part_needs_reply(&replying, part, base) &&
 			       (before->n_parts || part_is_fresh(itip, part));
-		if (may_reply && own && (part->is_due || itip_is_same(forced, "REPLY")))
-			reply_add(&replying, part, part->id, own->answer);
+		if (may_reply && part->self && (part->is_due || itip_is_same(forced, "REPLY")))
+			reply_add(&replying, part, part->id, part->self->answer);
 	}
 	if (may_reply)
 		instances_compare(&replying, before, after);
@@ -189,16 +209,14 @@ void itip_attendee_change(struct itip *itip, struct itip_object *before, struct 
 void itip_attendee_answer(struct itip *itip, struct itip_object *stored, const struct itip_object *invitation,
 			  enum itip_answer answer)
 {
-	const struct itip_attendee *in_series;
 	enum itip_answer usual;
 	struct replying replying;
 
 	if (!replying_init(&replying, itip, stored, stored))
 		return;
-	in_series = itip_attendee_find(stored->master, replying.self);
-	usual = in_series ? in_series->answer : ITIP_NEEDS_ACTION;
+	usual = stored->master && stored->master->self ? stored->master->self->answer : ITIP_NEEDS_ACTION;
 	ITIP_EACH_PART(part, stored) {
-		struct itip_attendee *own = itip_attendee_find(part, replying.self);
+		struct itip_attendee *own = part->self;
 
 		if (!own || own->answer == answer || part->is_cancelled)
 			continue;

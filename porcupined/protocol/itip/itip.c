@@ -225,7 +225,7 @@ int itip_copy_read(struct itip *itip, struct message_text text, int64_t stored, 
 
 int itip_copy_lists_user(struct itip *itip, const struct itip_copy *copy)
 {
-	const bool is_listed = itip_object_self(itip, copy->object);
+	const bool is_listed = itip_object_lists_user(itip, copy->object);
 
 	return itip->error < 0 ? itip->error : is_listed;
 }

@@ -209,9 +209,13 @@ void itip_object_index(struct itip *itip, struct itip_object *object)
 	const char *kind = content_find(object->calendar, "VEVENT") ? "VEVENT" : "VTODO";
 	size_t n = 0;
 
-	*object = (struct itip_object){
-		.source = object->source, .calendar = object->calendar, .is_of_days = object->is_of_days, .uid = ""
-	};
+	*object = (struct itip_object){ .source = object->source,
+					.calendar = object->calendar,
+					.is_of_days = object->is_of_days,
+					.is_identified = object->is_identified,
+					.known = object->known,
+					.n_known = object->n_known,
+					.uid = "" };
 	CONTENT_EACH(line, object->calendar, kind)
 		n += line->is_component;
 	object->parts = itip_take(itip, n, sizeof(*object->parts));
@@ -221,6 +225,8 @@ void itip_object_index(struct itip *itip, struct itip_object *object)
 		if (line->is_component)
 			part_read(itip, line, &object->parts[object->n_parts++]);
 	ids_read(itip, object);
+	if (object->is_identified)
+		itip_object_identify(itip, object);
 	object->uid = content_value(object->parts->line, "UID") ?: "";
 	ITIP_EACH_PART(part, object)
 		object->organizer_line = object->organizer_line ?: content_find(part->line, "ORGANIZER");
@@ -270,28 +276,6 @@ bool itip_object_is_over(struct itip *itip, const struct itip_object *object)
 	if (ret || facts.component != CALENDAR_EVENT)
 		return false;
 	return (facts.span.start || facts.span.end) && facts.span.end < itip->now;
-}
-
-const char *itip_object_self(struct itip *itip, const struct itip_object *object)
-{
-	size_t asked = 0;
-
-	ITIP_EACH_PART(part, object) {
-		const struct itip_attendee *own = itip_attendee_find(part, itip->address);
-
-		if (own)
-			return own->address;
-		ITIP_EACH_ATTENDEE(attendee, part) {
-			if (part != object->parts && itip_attendee_find(object->parts, attendee->address))
-				continue;
-			/* Each question can be a look-up on another node. */
-			if (asked++ > CALENDAR_ATTENDEES_MAX)
-				break;
-			if (itip_owns(itip, attendee->address))
-				return attendee->address;
-		}
-	}
-	return NULL;
 }
 
 bool itip_object_excludes(const struct itip_object *object, int64_t id)

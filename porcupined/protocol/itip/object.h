@@ -57,6 +57,7 @@ struct itip_part {
 	uint64_t rule, text, roster, alarms;
 	struct itip_attendee *attendees; /* those with an address, sorted by it */
 	size_t n_attendees;
+	struct itip_attendee *self; /* the user, or NULL; see itip_object_identify() */
 
 	/* For the decision at work. */
 	bool is_due;    /* a message must carry this part */
@@ -73,6 +74,9 @@ struct itip_object {
 	size_t n_parts;
 	int64_t *exclusions; /* the master's EXDATEs, sorted */
 	size_t n_exclusions;
+	bool is_identified;
+	struct itip_known *known; /* sorted by address */
+	size_t n_known;
 };
 
 #define ITIP_EACH_PART(part, object) \
@@ -120,8 +124,6 @@ void itip_object_read(struct itip *itip, struct message_text text, struct itip_o
 void itip_object_index(struct itip *itip, struct itip_object *object);
 /* Whether it is absent, or an event whose last instance has ended. */
 bool itip_object_is_over(struct itip *itip, const struct itip_object *object);
-/* The user's address in the first part that has one, or NULL. */
-const char *itip_object_self(struct itip *itip, const struct itip_object *object);
 int64_t itip_time_id(const struct calendar_time *time, bool is_all_day);
 bool itip_object_excludes(const struct itip_object *object, int64_t id);
 struct itip_part *itip_part_find(const struct itip_object *object, int64_t id);
@@ -135,6 +137,18 @@ bool itip_part_names_more(struct itip *itip, const struct itip_part *part, const
 			  const char *organizer);
 bool itip_line_is_served(struct itip *itip, const struct content_line *line);
 int64_t itip_attendee_stamp(struct itip *itip, const struct itip_attendee *attendee);
+
+/* ---- self.c ---- */
+
+/* Sets each part's self, now and in every later index. Returns whether any part lists the user. */
+bool itip_object_identify(struct itip *itip, struct itip_object *object);
+bool itip_object_lists_user(struct itip *itip, const struct itip_object *object);
+/* A part can list the user twice. Makes self the line in which a client has changed the answer. */
+void itip_self_follow_answer(struct itip *itip, struct itip_object *object, struct itip_part *part,
+			     const struct itip_part *base);
+/* The line of the base that the part's self continues, or NULL. That of a group's member outlasts a rename. */
+const struct itip_attendee *itip_self_before(struct itip *itip, const struct itip_part *part,
+					     const struct itip_part *base);
 
 /* ---- part.c: base is the earlier version of a part, or the master of an override ---- */
 

@@ -54,20 +54,25 @@ static void zones_adopt(const struct receiving *receiving)
 }
 
 /* An invitation to a group's address does not list the user, whose devices need that line to answer. */
-static void self_add(struct receiving *receiving)
+static void self_add(const struct receiving *receiving)
 {
 	KEEL_CLEANUP(keel_buffer_free) struct keel_buffer uri = {};
 	struct itip *itip = receiving->itip;
+	bool is_edited = false;
 
-	receiving->self = itip_object_self(itip, receiving->message);
-	if (receiving->self)
+	/* Another server may include parts to which the user is not invited. */
+	if (itip_object_identify(itip, receiving->message) && !itip_message_is_ours(receiving->message))
 		return;
-	receiving->self = itip->address;
 	keel_buffer_printf(&uri, "mailto:%s", itip->address);
-	ITIP_EACH_PART(part, receiving->message)
+	ITIP_EACH_PART(part, receiving->message) {
+		if (part->self)
+			continue;
 		content_add(&itip->content, part->line, "ATTENDEE",
 			    ";" ITIP_ADDED "=TRUE;PARTSTAT=NEEDS-ACTION;RSVP=TRUE", itip_keep(itip, &uri));
-	itip_object_index(itip, receiving->message);
+		is_edited = true;
+	}
+	if (is_edited)
+		itip_object_index(itip, receiving->message);
 }
 
 /* Carries over what the user has set in the earlier version. */
@@ -106,9 +111,9 @@ void itip_state_set(const struct receiving *receiving, struct content_line *line
 static void part_prepare(const struct receiving *receiving, struct itip_part *part)
 {
 	const struct itip_part *base = itip_part_for(receiving->stored, part->id);
-	struct itip_attendee *own = itip_attendee_find(part, receiving->self);
-	const struct itip_attendee *old = itip_attendee_find(base, receiving->self);
 	struct itip *itip = receiving->itip;
+	struct itip_attendee *own = part->self;
+	const struct itip_attendee *old = itip_self_before(itip, part, base);
 	enum itip_answer answer = ITIP_NEEDS_ACTION;
 
 	if (base || receiving->stored->master)
@@ -136,10 +141,10 @@ static void part_store(const struct receiving *receiving, const struct itip_part
 static void override_rebuild(const struct receiving *receiving, const struct itip_part *old)
 {
 	const struct itip_part *master = receiving->message->master, *old_master = receiving->stored->master;
-	const struct itip_attendee *own = itip_attendee_find(old, receiving->self);
-	const struct itip_attendee *usual = itip_attendee_find(old_master, receiving->self);
 	struct itip *itip = receiving->itip;
-	struct content_line *line;
+	const struct itip_attendee *own = itip_self_before(itip, master, old);
+	const struct itip_attendee *usual = itip_self_before(itip, master, old_master);
+	struct content_line *line, *answer;
 
 	if (!own || !usual)
 		return;
@@ -152,10 +157,12 @@ static void override_rebuild(const struct receiving *receiving, const struct iti
 	line = itip_part_copy(itip, &itip->content, receiving->stored->calendar, master, old->id);
 	personal_lines_keep(receiving, line, old);
 	CONTENT_EACH(attendee, line, "ATTENDEE")
-		if (itip_is_same(itip_address(&itip->content, attendee), receiving->self))
+		if (itip_is_same(itip_address(&itip->content, attendee), master->self->address))
 			content_remove(attendee);
-	content_set_parameter(&itip->content, content_copy(&itip->content, line, own->line), ITIP_ADDED,
-			      itip_part_names(itip, master, receiving->self) ? NULL : "TRUE");
+	answer = content_copy(&itip->content, line, own->line);
+	content_set_value(&itip->content, answer, master->self->line->value);
+	content_set_parameter(&itip->content, answer, ITIP_ADDED,
+			      itip_part_names(itip, master, master->self->address) ? NULL : "TRUE");
 }
 
 bool itip_override_is_later(const struct receiving *receiving, const struct itip_part *old)
@@ -296,7 +303,7 @@ int itip_receive(struct itip *itip, const struct itip_message *message, struct i
 {
 	struct itip_object stored;
 	struct receiving receiving = { .itip = itip, .message = message->object, .stored = &stored };
-	const struct itip_attendee *own;
+	const struct itip_part *first;
 	bool is_answerable;
 
 	if (message->is_enclosed)
@@ -306,8 +313,9 @@ int itip_receive(struct itip *itip, const struct itip_message *message, struct i
 		message->object->is_of_days = true;
 		itip_object_index(itip, message->object);
 	}
-	own = itip_attendee_find(itip_part_for(&stored, message->object->parts->id), itip_object_self(itip, &stored));
-	receipt->own_answer = own ? own->answer : ITIP_NEEDS_ACTION;
+	itip_object_identify(itip, &stored);
+	first = itip_part_for(&stored, message->object->parts->id);
+	receipt->own_answer = first && first->self ? first->self->answer : ITIP_NEEDS_ACTION;
 	receiving.first_sender = stored.n_parts ? content_value(stored.parts->line, ITIP_SENDER) : NULL;
 	receipt->is_from_stranger = author_is_stranger(&receiving, message);
 	if (itip_result(itip))

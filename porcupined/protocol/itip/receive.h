@@ -8,7 +8,6 @@
 struct receiving {
 	struct itip *itip;
 	struct itip_object *message, *stored;
-	const char *self;
 	const char *first_sender; /* or NULL */
 };
 

@@ -8,7 +8,6 @@ struct removing {
 	struct itip *itip;
 	struct itip_object *stored;
 	const struct itip_part *removed; /* of the message */
-	const char *self;
 	/* These spare the look-ups for most overrides. */
 	const char *group;                 /* one that has the user */
 	const struct itip_part *groupless; /* none of whose remaining attendees is such a group */
@@ -40,7 +39,7 @@ static bool group_remains(struct removing *removing, const struct itip_part *par
 {
 	struct itip *itip = removing->itip;
 
-	if (itip_attendee_find(part, removing->group))
+	if (itip_part_names(itip, part, removing->group))
 		return true;
 	if (!itip_part_charge(itip, part))
 		return false;
@@ -48,7 +47,7 @@ static bool group_remains(struct removing *removing, const struct itip_part *par
 		int ret;
 
 		if (itip_attendee_find(removing->removed, attendee->address) ||
-		    itip_attendee_find(removing->groupless, attendee->address))
+		    itip_part_names(itip, removing->groupless, attendee->address))
 			continue;
 		/* The user's own line may have an alias or a former name, which leads to the user like a group. */
 		if (!itip_part_names(itip, part, attendee->address))
@@ -65,12 +64,16 @@ static bool group_remains(struct removing *removing, const struct itip_part *par
 	return false;
 }
 
+static bool name_remains(const struct removing *removing, const struct itip_part *part, const char *address)
+{
+	return itip_part_names(removing->itip, part, address) && !itip_attendee_find(removing->removed, address);
+}
+
 static bool user_remains(struct removing *removing, const struct itip_part *part)
 {
-	if (itip_part_names(removing->itip, part, removing->self) &&
-	    !itip_attendee_find(removing->removed, removing->self))
+	if (name_remains(removing, part, removing->itip->address))
 		return true;
-	return group_remains(removing, part);
+	return (part->self && name_remains(removing, part, part->self->address)) || group_remains(removing, part);
 }
 
 /* No update follows a removal, so the copy must forget a group, or it would outlast the user's last one. */
@@ -86,7 +89,7 @@ static void part_spare(struct removing *removing, struct itip_part *part)
 		    itip_is_same(attendee->address, removing->stored->organizer) ||
 		    content_parameter(content, attendee->line, ITIP_ADDED))
 			continue;
-		if (itip_is_same(attendee->address, removing->self))
+		if (attendee == part->self)
 			content_set_parameter(content, attendee->line, ITIP_ADDED, "TRUE");
 		else
 			content_remove(attendee->line);
@@ -153,9 +156,7 @@ static void instances_spare(struct removing *removing, const struct itip_object 
 
 bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, struct itip_object *stored)
 {
-	struct removing removing = {
-		.itip = itip, .stored = stored, .removed = cancel->master, .self = itip_object_self(itip, stored)
-	};
+	struct removing removing = { .itip = itip, .stored = stored, .removed = cancel->master };
 
 	if (!itip_message_is_ours(cancel)) {
 		const struct itip_part *first = cancel->parts, *base = itip_part_for(stored, first->id);
@@ -164,7 +165,7 @@ bool itip_removal_spare(struct itip *itip, const struct itip_object *cancel, str
 					first->written.stamp <= base->exchanged.stamp + CHANGE_SECONDS &&
 					itip_part_names_more(itip, first, base, stored->organizer);
 		/* Other servers may cancel with such a message for each attendee, and a group may refuse its own. */
-		if (!removing.is_overtaken && itip_object_self(itip, cancel))
+		if (!removing.is_overtaken && itip_object_lists_user(itip, cancel))
 			return false;
 	}
 	if (!cancel->master)
@@ -227,7 +228,6 @@ bool itip_uninvited_spare(struct itip *itip, const struct itip_object *request, 
 
 	if (!removed.n_attendees)
 		return false;
-	removing.self = itip_object_self(itip, stored);
 	CONTENT_EACH(line, removed.line, "EXDATE")
 		if (excluded_find(&removing, line, &id))
 			itip_instance_split(itip, stored, id);

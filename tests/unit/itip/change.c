@@ -8,7 +8,6 @@
 #define BOTH GUEST("bob") GUEST("cat")
 #define MEETING CALENDAR(EVENT(ON("01") "SUMMARY:Plan\n" BOTH))
 #define SERIES CALENDAR(EVENT(DAILY BOTH))
-#define sends(call, log) ck_assert_str_eq(call, log)
 
 static const char *bob_answers(const char *line)
 {

@@ -17,6 +17,7 @@
 #define ANSWER(name, answer) "ATTENDEE;PARTSTAT=" answer ":mailto:" name "@x.test\n"
 #define ALARM(trigger) "BEGIN:VALARM\nACTION:DISPLAY\nTRIGGER:" trigger "\nEND:VALARM\n"
 
+#define sends(call, log) ck_assert_str_eq(call, log)
 #define assert_has(text, piece) ck_assert_msg(strstr(text, piece), "no %s in %s", piece, text)
 #define assert_lacks(text, piece) ck_assert_msg(!strstr(text, piece), "%s in %s", piece, text)
 
