@@ -140,6 +140,8 @@ int64_t itip_attendee_stamp(struct itip *itip, const struct itip_attendee *atten
 
 /* ---- self.c ---- */
 
+/* As itip_owns(), but it remembers the answers. */
+bool itip_object_owns(struct itip *itip, struct itip_object *object, const char *address);
 /* Sets each part's self, now and in every later index. Returns whether any part lists the user. */
 bool itip_object_identify(struct itip *itip, struct itip_object *object);
 bool itip_object_lists_user(struct itip *itip, const struct itip_object *object);

@@ -64,16 +64,23 @@ static bool group_remains(struct removing *removing, const struct itip_part *par
 	return false;
 }
 
-static bool name_remains(const struct removing *removing, const struct itip_part *part, const char *address)
+static bool name_remains(const struct removing *removing, const struct itip_part *part)
 {
-	return itip_part_names(removing->itip, part, address) && !itip_attendee_find(removing->removed, address);
+	struct itip *itip = removing->itip;
+
+	if (!itip_part_charge(itip, part))
+		return false;
+	ITIP_EACH_ATTENDEE(attendee, part)
+		if (!itip_attendee_find(removing->removed, attendee->address) &&
+		    itip_part_names(itip, part, attendee->address) &&
+		    itip_object_owns(itip, removing->stored, attendee->address))
+			return true;
+	return false;
 }
 
 static bool user_remains(struct removing *removing, const struct itip_part *part)
 {
-	if (name_remains(removing, part, removing->itip->address))
-		return true;
-	return (part->self && name_remains(removing, part, part->self->address)) || group_remains(removing, part);
+	return name_remains(removing, part) || group_remains(removing, part);
 }
 
 /* No update follows a removal, so the copy must forget a group, or it would outlast the user's last one. */
@@ -89,7 +96,7 @@ static void part_spare(struct removing *removing, struct itip_part *part)
 		    itip_is_same(attendee->address, removing->stored->organizer) ||
 		    content_parameter(content, attendee->line, ITIP_ADDED))
 			continue;
-		if (attendee == part->self)
+		if (attendee == part->self && !name_remains(removing, part))
 			content_set_parameter(content, attendee->line, ITIP_ADDED, "TRUE");
 		else
 			content_remove(attendee->line);

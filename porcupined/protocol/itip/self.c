@@ -10,11 +10,14 @@ struct itip_known {
 	bool is_owned;
 };
 
-static bool address_is_owned(struct itip *itip, struct itip_object *object, const char *address)
+bool itip_object_owns(struct itip *itip, struct itip_object *object, const char *address)
 {
-	struct itip_known *known = object->known ?: itip_take(itip, QUESTIONS_MAX, sizeof(*known));
 	size_t low = 0, high = object->n_known;
+	struct itip_known *known;
 
+	if (itip_is_same(address, itip->address))
+		return true;
+	known = object->known ?: itip_take(itip, QUESTIONS_MAX, sizeof(*known));
 	if (!known)
 		return false;
 	object->known = known;
@@ -44,7 +47,7 @@ static struct itip_attendee *self_find(struct itip *itip, struct itip_object *ob
 	if (own)
 		return own;
 	ITIP_EACH_ATTENDEE(attendee, part)
-		if (address_is_owned(itip, object, attendee->address))
+		if (itip_object_owns(itip, object, attendee->address))
 			return attendee;
 	return NULL;
 }
@@ -85,7 +88,7 @@ void itip_self_follow_answer(struct itip *itip, struct itip_object *object, stru
 	if (!part->self || !base || answer_is_new(part->self, base))
 		return;
 	ITIP_EACH_ATTENDEE(attendee, part)
-		if (answer_is_new(attendee, base) && address_is_owned(itip, object, attendee->address)) {
+		if (answer_is_new(attendee, base) && itip_object_owns(itip, object, attendee->address)) {
 			part->self = attendee;
 			return;
 		}

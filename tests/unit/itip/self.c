@@ -85,6 +85,22 @@ START_TEST(either_of_two_lines_takes_the_answer)
 }
 END_TEST
 
+static void remaining_address_declines(const char *remaining)
+{
+	memset(office.copies, 0, sizeof(office.copies));
+	meeting_put(ALIAS GUEST("cat"), ALIAS GUEST("cat"));
+	meeting_put(remaining, remaining);
+	sends(put(CAT, NULL), "REPLY ann");
+	ck_assert_uint_eq(occurrences(copy(ANN), "DECLINED"), 2);
+}
+
+START_TEST(a_removed_address_does_not_answer)
+{
+	remaining_address_declines(ALIAS);
+	remaining_address_declines(GUEST("cat"));
+}
+END_TEST
+
 START_TEST(nobody_answers_for_another)
 {
 	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob") GUEST("cat"))));
@@ -130,6 +146,7 @@ int main(void)
 				       one_of_two_addresses_leaves_an_instance,
 				       each_part_is_answered_by_its_own_address,
 				       either_of_two_lines_takes_the_answer,
+				       a_removed_address_does_not_answer,
 				       nobody_answers_for_another,
 				       a_member_has_a_line_in_a_series_that_names_it_once,
 				       a_members_answers_outlast_a_rename,
