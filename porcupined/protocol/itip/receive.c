@@ -107,6 +107,12 @@ void itip_state_set(const struct receiving *receiving, struct content_line *line
 		content_set(&receiving->itip->content, line, ITIP_SENDER, receiving->first_sender);
 }
 
+/* One change can cancel the series and, with the next stamp, invite the user to an instance. */
+static bool part_was_cancelled(const struct itip_part *part, const struct itip_part *base)
+{
+	return base->is_cancelled && (part->id == ITIP_MASTER || part->written.stamp > base->exchanged.stamp + 1);
+}
+
 /* Gives a part of the message the user's answer and alarms. */
 static void part_prepare(const struct receiving *receiving, struct itip_part *part)
 {
@@ -122,7 +128,7 @@ static void part_prepare(const struct receiving *receiving, struct itip_part *pa
 	if (!own || itip->error)
 		return;
 	/* The sender cannot accept for the user. A refusal stands when the user has deleted the event. */
-	if (base && old && !base->is_cancelled && !itip_part_is_moved(part, base))
+	if (base && old && !part_was_cancelled(part, base) && !itip_part_is_moved(part, base))
 		answer = old->answer;
 	else if (!old && own->answer == ITIP_DECLINED)
 		answer = ITIP_DECLINED;

@@ -140,6 +140,31 @@ START_TEST(a_new_address_is_asked_again)
 }
 END_TEST
 
+START_TEST(an_answer_outlasts_the_cancellation_of_the_series)
+{
+	const struct itip_receipt receipt = { .sender = "ann@x.test", .is_known = true };
+
+	meeting_put(GUEST("cat"), GUEST("cat"));
+	edit(CAT, "Moved\n" GUEST("cat"), "Moved\n" ANSWER("cat", "DECLINED"));
+	office.is_mail_held = true;
+	sends(meeting_put("", GUEST("cat")), "CANCEL cat, REQUEST cat");
+	receive(CAT, office.mails[0], receipt);
+	receive(CAT, office.mails[1], receipt);
+	ck_assert_uint_eq(occurrences(copy(CAT), "STATUS:CANCELLED"), 1);
+	ck_assert_str_eq(answers(CAT, CAT), "ND");
+}
+END_TEST
+
+START_TEST(a_revived_series_asks_again)
+{
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob") GUEST("cat"))));
+	edit(CAT, GUEST("cat"), ANSWER("cat", "ACCEPTED"));
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob"))));
+	put(ANN, CALENDAR(EVENT(DAILY GUEST("bob") GUEST("cat"))));
+	ck_assert_str_eq(answers(CAT, CAT), "N");
+}
+END_TEST
+
 int main(void)
 {
 	const TTest *const tests[] = { an_instance_stays_under_the_other_address,
@@ -150,7 +175,9 @@ int main(void)
 				       nobody_answers_for_another,
 				       a_member_has_a_line_in_a_series_that_names_it_once,
 				       a_members_answers_outlast_a_rename,
-				       a_new_address_is_asked_again };
+				       a_new_address_is_asked_again,
+				       an_answer_outlasts_the_cancellation_of_the_series,
+				       a_revived_series_asks_again };
 
 	return office_run("itip_self", tests, KEEL_COUNT(tests));
 }
