@@ -10,7 +10,6 @@
 #include "tools/lib/keel/cleanup.h"
 #include "tools/lib/keel/clock.h"
 #include "tools/lib/keel/container.h"
-#include "tools/lib/keel/heap.h"
 #include "tools/lib/keel/thread.h"
 
 uint64_t loop_monotonic_ms(void)
@@ -44,7 +43,6 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
 	loop_note_progress(loop);
 	if (loop->ops->tick)
 		loop->ops->tick(loop);
-	keel_heap_thread_tick();
 	if (loop->draining)
 		drain_continue(loop);
 }

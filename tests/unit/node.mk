@@ -12,7 +12,7 @@ $(eval $(call unit,node_health,tests/unit/daemon/health.c porcupined/daemon/heal
 	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup heap log post thread worker),libevent libsystemd,))
 $(eval $(call unit,node_tally,tests/unit/node/tally.c porcupined/node/tally.c porcupined/node/tally_key.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),libcrypto,))
 $(eval $(call unit,node_scheduler,tests/unit/node/scheduler.c porcupined/node/scheduler.c \
-	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log thread workqueue),jansson libsystemd,-Xlinker --wrap=clock_gettime))
+	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup heap log thread workqueue),jansson libsystemd,-Xlinker --wrap=clock_gettime))
 $(eval $(call unit,node_clock,tests/unit/mail/clock.c porcupined/mail/clock_reading.c $(patsubst %,tools/lib/keel/%.c,assert buffer cleanup cursor),,))
 $(eval $(call unit,node_undelete_choice,tests/unit/jobs/undelete_choice.c porcupined/jobs/undelete_choice.c,,))
 $(eval $(call unit,node_cpu,tests/unit/node/cpu.c porcupined/node/cpu.c,,))

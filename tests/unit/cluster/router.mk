@@ -9,4 +9,4 @@ $(eval $(call unit,mail_rows,tests/unit/mail/wire/rows.c \
 	$(patsubst %,porcupined/%.c,mail/value/address mail/wire/rows mail/codec mail/value/query) \
 	$(patsubst %,tools/lib/keel/%.c,arena assert buffer cleanup cursor log),libcrypto libidn2 libsystemd,-lunistring))
 $(eval $(call unit,mail_admission,tests/unit/cluster/router/admission.c porcupined/cluster/router/router_admission.c \
-	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup log post thread worker),libevent libsystemd,))
+	$(patsubst %,tools/lib/keel/%.c,assert buffer cleanup heap log post thread worker),libevent libsystemd,))

@@ -15,8 +15,9 @@ void keel_heap_init(void);
 void keel_heap_trim(void);
 /* Once a second, from one thread. Every few calls trim the heap. */
 void keel_heap_tick(void);
-/* Once a second on a further thread that frees large buffers: the others cannot reach the free end of its arena. */
-void keel_heap_thread_tick(void);
+/* A thread's first and last step. They let a trim reach the free end of its arena, also once after it has ended. */
+struct keel_heap_anchor *keel_heap_thread_begin(void);
+void keel_heap_thread_end(struct keel_heap_anchor *anchor);
 
 #define KEEL_HEAP_GAPS_MAX 256
 
@@ -28,7 +29,8 @@ struct keel_heap_gaps {
 /*
  * glibc maps a block of 2 MiB or more only if no free gap of the thread's arena fits it. calloc() must clear a gap,
  * which makes all of it resident, while a mapped block costs only the pages in use. Between these two calls the gaps
- * are occupied, so that such a calloc() of a library gets a mapped block. Without keel_heap_init(), they do nothing.
+ * are occupied, so that such a calloc() of a library gets a mapped block. The fill also trims the heap, so that
+ * the library's smaller reserves do not lie on resident pages. Without keel_heap_init(), they do nothing.
  */
 void keel_heap_gaps_fill(struct keel_heap_gaps *gaps);
 void keel_heap_gaps_free(struct keel_heap_gaps *gaps);

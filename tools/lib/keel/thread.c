@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "tools/lib/keel/clock.h"
+#include "tools/lib/keel/heap.h"
 
 struct thread_launch {
 	void *(*run)(void *arg);
@@ -17,10 +18,14 @@ struct thread_launch {
 static void *thread_main(void *arg)
 {
 	const struct thread_launch launch = *(struct thread_launch *)arg;
+	struct keel_heap_anchor *anchor = keel_heap_thread_begin();
+	void *result;
 
 	free(arg);
 	pthread_setname_np(pthread_self(), launch.name);
-	return launch.run(launch.arg);
+	result = launch.run(launch.arg);
+	keel_heap_thread_end(anchor);
+	return result;
 }
 
 int keel_thread_start_sized(pthread_t *thread, const char *name, size_t stack_size, void *(*run)(void *arg), void *arg)
