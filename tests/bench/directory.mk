@@ -3,7 +3,7 @@
 BENCHES += bench-directory
 
 bench-directory: $(addprefix $(B)/bin/,porcupined porcupinectl mailload benchtable) build/default/bench/mapsize.so
-	$(Q)tools/setup bench
+	$(Q)tools/setup bench webmail
 	$(Q)tests/bench/directory $(BENCH_STAGES)
 
 .PHONY: bench-directory
